@@ -1,6 +1,6 @@
 import { isHyperSyncError } from '@hypersync/base';
 import { fallbackIf } from '@hypersync/base/system-error';
-import { graceEnd, type License } from '@hypersync/entitlement';
+import { endDates, type License } from '@hypersync/entitlement';
 import { releaseLabel, STABLE, tierName, type TierId } from '@hypersync/manifest';
 import { unlessAbsent, type TrustedCatalog } from '@hypersync/trust';
 import { type Context } from '../context.ts';
@@ -121,7 +121,6 @@ function licenseSummary(license: License, now: number) {
     serial,
     tier,
     state: now < expires ? 'active' : 'expired',
-    expires: new Date(expires).toISOString(),
-    graceEnds: new Date(graceEnd(license)).toISOString(),
+    ...endDates(license),
   };
 }

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { graceEnd, licenseDates, licenseState, type License, type LicenseKeySet } from '@hypersync/entitlement';
+import { endDates, licenseDates, licenseState, type License, type LicenseKeySet } from '@hypersync/entitlement';
 import { parseTier, tierName } from '@hypersync/manifest';
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
 import { type Context } from '../context.ts';
@@ -168,7 +168,7 @@ function print(
 export function describeLicense(context: Context, known: SuccessorSource, terms: License, verb: string) {
   const now = context.environment.clock.now();
   const { customer, serial, tier, nodes } = terms;
-  const dates = { expires: new Date(terms.expires).toISOString(), graceEnds: new Date(graceEnd(terms)).toISOString() };
+  const dates = endDates(terms);
   const state = licenseState(terms, now, known.latestSignedTime);
   const limit = nodes === 0 ? 'the node limit of the tier' : `a node limit of ${nodes}`;
   const lines = [`License ${serial} ${verb} ${tierName(parseTier(tier))}, with ${limit}.`, licenseDates(terms, now)];

@@ -90,7 +90,7 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
  * Metadata files that change with every metadata renewal, and with licenses and recalls that concern other hosts. Their
  * effect on this host shows in the plan's other fields, or is checked again when the plan is applied.
  */
-const ROUTINE_RECORD = /^(license-keys|revocations|targets|tier-[\w-]+)\.json$/;
+const ROUTINE_RECORD = /^(license-keys(-full)?|revocations|targets|tier-[\w-]+)\.json$/;
 
 function withoutRoutineRecords(plan: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const { records } = plan;

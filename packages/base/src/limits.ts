@@ -6,7 +6,7 @@ export const LIMITS = {
   manifestBytes: 1 * MIB,
   manifestDepth: 32,
   licenseBytes: 8 * KIB,
-  licenseLedgerBytes: 64 * MIB,
+  licenseLedgerBytes: 256 * MIB,
   /** The licenses that a host or a registry follows from one that they have replaced. */
   licenseSuccessors: 1024,
   /** An exported proof of misbehavior. */

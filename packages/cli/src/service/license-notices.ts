@@ -1,5 +1,5 @@
 import { accessSync, constants } from 'node:fs';
-import { licenseWarning, type Host, type Log } from '@hypersync/host';
+import { expiryOf, licenseWarning, type Host, type Log } from '@hypersync/host';
 import { renewalAdvice } from '../commands/status/licenses.ts';
 
 const CHECK_MS = 5000;
@@ -27,8 +27,9 @@ export function logLicenseChanges(
     const current = host.limits.license;
     if (current === null) return;
     if (current.serial !== license?.serial) {
-      const expires = new Date(current.expires).toISOString().slice(0, 10);
-      log.info({ event: 'license.renewed', expires }, `The node uses a new license, which expires on ${expires}.`);
+      const expires = expiryOf(current)?.slice(0, 10) ?? null;
+      const end = expires === null ? 'has no end date' : `expires on ${expires}`;
+      log.info({ event: 'license.renewed', expires }, `The node uses a new license, which ${end}.`);
     }
     license = current;
 

@@ -1,5 +1,5 @@
 import { codes } from '@hypersync/base';
-import type { License } from './license.ts';
+import { expiryOf, hasEnd, licensee, type License } from './license.ts';
 
 /**
  * The validity of a license at a given time. `clock-suspect` means that the system clock is earlier than the latest
@@ -44,6 +44,11 @@ export function licenseState(license: License | null, now: number, latestSignedT
 
 /** Returns the time at which a license's grace period ends, in ms since the Unix epoch. */
 export const graceEnd = (license: License): number => license.expires + license.graceDays * DAY_MS;
+
+/** Returns a license's expiry and the end of its grace period in ISO 8601. Both are null if it has no end. */
+export function endDates(license: License): { readonly expires: string | null; readonly graceEnds: string | null } {
+  return { expires: expiryOf(license), graceEnds: hasEnd(license) ? new Date(graceEnd(license)).toISOString() : null };
+}
 
 /** Says in one sentence when a license expires or expired. A license in its grace period is called expired. */
 export function licenseDates(license: License, now: number): string {
@@ -106,12 +111,12 @@ export function decide(request: {
   if (!covers.includes(tier)) {
     return no(
       codes.notEntitled,
-      `The license of ${license.customer} is for tier ${license.tier} and covers ${covers.join(', ')}, not ${tier}.`,
+      `The license of ${licensee(license)} is for tier ${license.tier} and covers ${covers.join(', ')}, not ${tier}.`,
     );
   }
   if (ALLOWED[state].includes(action)) {
     return yes(
-      state !== 'active' ? explain(state, license) : `The license of ${license.customer} covers tier ${tier}.`,
+      state !== 'active' ? explain(state, license) : `The license of ${licensee(license)} covers tier ${tier}.`,
     );
   }
   return no(REFUSAL[state], `${explain(state, license)} The action "${action}" is not allowed.`);
@@ -121,13 +126,13 @@ function explain(state: Exclude<LicenseState, 'none'>, license: License): string
   const day = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
   switch (state) {
     case 'active':
-      return `The license of ${license.customer} is valid until ${day(license.expires)}.`;
+      return `The license of ${licensee(license)} ${hasEnd(license) ? `is valid until ${day(license.expires)}` : 'has no end date'}.`;
     case 'grace':
-      return `The license of ${license.customer} expired on ${day(license.expires)}; its grace period ends on ${day(graceEnd(license))}.`;
+      return `The license of ${licensee(license)} expired on ${day(license.expires)}; its grace period ends on ${day(graceEnd(license))}.`;
     case 'expired':
-      return `The license of ${license.customer} expired on ${day(license.expires)}, and its grace period of ${license.graceDays} days has ended.`;
+      return `The license of ${licensee(license)} expired on ${day(license.expires)}, and its grace period of ${license.graceDays} days has ended.`;
     case 'not-yet':
-      return `The license of ${license.customer} is not valid until ${day(license.notBefore)}.`;
+      return `The license of ${licensee(license)} is not valid until ${day(license.notBefore)}.`;
     case 'clock-suspect':
       return 'The system clock is earlier than a time that the vendor has already signed.';
   }

@@ -2,8 +2,12 @@
  * @file Issues and verifies licenses, and decides what they allow. It does no I/O: keys, times and tokens are
  * arguments.
  */
-export { issueLicense, type LicenseTerms, type LicenseSigner } from './issue.ts';
+export { issueLicense, statesTerms, type LicenseTerms, type LicenseSigner } from './issue.ts';
 export {
+  expiryOf,
+  hasEnd,
+  licensee,
+  NO_END,
   parseLicenseKeys,
   signedLicense,
   verifyLicense,
@@ -15,6 +19,7 @@ export {
 export { looksLikeTrial, refuseSuperseded, supersedes } from './succession.ts';
 export {
   decide,
+  endDates,
   graceEnd,
   licenseDates,
   licenseState,

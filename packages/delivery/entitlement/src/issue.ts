@@ -24,12 +24,19 @@ export async function issueLicense(terms: LicenseTerms, signer: LicenseSigner): 
   return `${signed}.${base64url(await signer.sign(toUtf8(signed)))}`;
 }
 
+/** Checks whether a token has exactly these terms. It does not verify the signature. */
+export function statesTerms(token: string, terms: LicenseTerms): boolean {
+  return token.split('.')[1] === base64url(claimsOf(terms));
+}
+
 function checkTerms(terms: LicenseTerms): void {
   const refuse = (what: string): never => {
     throw new HyperSyncError(codes.invalidLicenseTerms, `Cannot issue a license: ${what}.`);
   };
-  for (const name of ['vendor', 'customer', 'serial', 'tier'] as const) {
-    if (terms[name].trim() === '' || terms[name].length > 200) refuse(`${name} must have 1 to 200 characters`);
+  for (const name of ['vendor', 'customer', 'name', 'serial', 'tier'] as const) {
+    const text = terms[name];
+    if (text !== undefined && (text.trim() === '' || text.length > 200))
+      refuse(`${name} must have 1 to 200 characters`);
   }
   for (const name of ['nodes', 'issuedAt', 'notBefore', 'expires', 'graceDays', 'sequence', 'floor'] as const) {
     if (!Number.isSafeInteger(terms[name]) || terms[name] < 0) refuse(`${name} must be a whole number, 0 or more`);

@@ -25,13 +25,17 @@ export interface LicenseKey {
 
 /** A license with a verified signature. Times are in ms since the Unix epoch. */
 export interface License {
+  /** The customer's ID, which never changes. */
   readonly customer: string;
+  /** The customer's name when the license was issued, if it differs from the ID. */
+  readonly name?: string;
   readonly serial: string;
   readonly tier: TierName;
   /** The node limit, or 0 to use the tier's limit. */
   readonly nodes: number;
   readonly issuedAt: number;
   readonly notBefore: number;
+  /** The end, or {@link NO_END}. */
   readonly expires: number;
   readonly graceDays: number;
   /** The license's position among those issued to the customer. A higher number supersedes lower ones. */
@@ -45,18 +49,31 @@ export interface License {
   readonly trial?: boolean;
 }
 
+/** The expiry of a license without an end. The token states a date, because releases up to 0.5.0 demand one. */
+export const NO_END = Date.UTC(9999, 0);
+
+/** Checks whether a license ever expires. */
+export const hasEnd = ({ expires }: Pick<License, 'expires'>): boolean => expires < NO_END;
+
+/** Returns a license's expiry in ISO 8601, or null if it has no end. */
+export const expiryOf = (license: Pick<License, 'expires'>): string | null =>
+  hasEnd(license) ? new Date(license.expires).toISOString() : null;
+
+/** Returns what messages call a license's customer. */
+export const licensee = (license: Pick<License, 'customer' | 'name'>): string => license.name ?? license.customer;
+
 /** The `aud` claim of every license. */
 export const LICENSE_AUDIENCE = 'hypersync';
 /** The `typ` header of every license. */
 export const LICENSE_TYPE = 'hypersync-license+jwt';
 
 /**
- * Parses `license-keys.json`.
+ * Parses `license-keys.json`, or `license-keys-full.json`, which has the same format.
  * @throws HS-1003 for malformed JSON, or HS-1309 for an unsupported format.
  */
 export function parseLicenseKeys(bytes: Uint8Array, source: string): LicenseKeySet {
   const value = parseJson(bytes, {
-    maxBytes: LIMITS.policyBytes,
+    maxBytes: LIMITS.tufTargetsBytes,
     maxDepth: LIMITS.manifestDepth,
     source,
   });
@@ -90,7 +107,7 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
   if (keys.revokedSerials.includes(license.serial)) {
     throw new HyperSyncError(
       codes.licenseRevoked,
-      `License ${license.serial} of ${license.customer} was revoked by ${keys.vendor}.`,
+      `License ${license.serial} of ${licensee(license)} was revoked by ${keys.vendor}.`,
       {
         details: { serial: license.serial, customer: license.customer },
       },
@@ -184,6 +201,7 @@ function licenseFromClaims(payload: Uint8Array, vendor: string): License {
   if (text('iss') !== vendor) throw claimError('iss');
   return {
     customer: text('sub'),
+    ...(claims['name'] !== undefined && { name: text('name') }),
     serial: text('jti'),
     tier: text('tier'),
     nodes: whole('nodes'),
@@ -221,6 +239,7 @@ export function claimsOf(terms: License & { readonly vendor: string }): Uint8Arr
       seq: terms.sequence,
       floor: terms.floor,
       trial: terms.trial,
+      name: terms.name,
     }),
   );
 }

@@ -1,6 +1,6 @@
 /** @file Decides which of a customer's licenses replace which. `tiers` is ordered from lowest to highest. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { signedLicense, type License, type LicenseKeySet } from './license.ts';
+import { licensee, signedLicense, type License, type LicenseKeySet } from './license.ts';
 
 type Grant = Pick<License, 'tier' | 'notBefore' | 'expires'>;
 
@@ -46,7 +46,7 @@ export function refuseSuperseded(
   if (later === null || !supersedes(later, license, tiers)) return;
   throw new HyperSyncError(
     codes.licenseSuperseded,
-    `License ${license.serial} of ${license.customer} has sequence number ${license.sequence}, but this installation has already used number ${later.sequence} (${later.serial}).`,
+    `License ${license.serial} of ${licensee(license)} has sequence number ${license.sequence}, but this installation has already used number ${later.sequence} (${later.serial}).`,
     {
       details: { serial: license.serial, sequence: license.sequence, later: later.sequence },
       ...(keys.revokedSerials.includes(later.serial) && {

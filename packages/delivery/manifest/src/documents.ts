@@ -15,6 +15,9 @@ interface Head<K extends string> {
   readonly kind: K;
 }
 
+/** The target that lists all revoked licenses. It exists only if they do not all fit into `license-keys.json`. */
+export const FULL_LICENSE_KEYS_TARGET = 'license-keys-full.json';
+
 /** The contents of `license-keys.json`, which `@hypersync/entitlement` reads. */
 interface LicenseKeys extends Head<'license-keys'> {
   readonly vendor: string;

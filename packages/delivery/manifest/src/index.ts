@@ -64,7 +64,7 @@ export { interfaceAccepts, newestVersion } from './compatibility.ts';
 export { isOlderVersion, planChanges, type PlanChange, type PlanChanges } from './plan-changes.ts';
 export { SCHEMA_IDS, validateDocument } from './validate.ts';
 export { explainProblem } from '@hypersync/document-parser';
-export type { Documents, SchemaId } from './documents.ts';
+export { FULL_LICENSE_KEYS_TARGET, type Documents, type SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
 export {
   BUNDLE_KINDS,

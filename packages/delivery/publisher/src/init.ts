@@ -71,7 +71,8 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const keys = hasRoot || hasKeyList({ paths }) ? readKeys({ paths }) : makeKeys(paths, options, tokenRoles);
   if (!hasRoot) {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
-    if (!pathExists(join(paths.tree, LEDGER_PATH))) writeDurably(join(paths.tree, LEDGER_PATH), ledgerFile([]).bytes);
+    if (!pathExists(join(paths.tree, LEDGER_PATH)))
+      writeDurably(join(paths.tree, LEDGER_PATH), ledgerFile({ licenses: [] }).bytes);
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
   }
   makeTreeReadable(paths.tree);

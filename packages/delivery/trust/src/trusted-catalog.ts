@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
+  FULL_LICENSE_KEYS_TARGET,
   parseRevocationList,
   parseSignerPolicy,
   TIERS,
@@ -38,7 +39,7 @@ export interface TrustedCatalog {
   readonly rootVersion: number;
   readonly policy: SignerPolicy;
   readonly revocations: RevocationList;
-  /** The verified bytes of `license-keys.json`, for `@hypersync/entitlement` to parse. */
+  /** The verified license keys and revoked licenses, for `@hypersync/entitlement` to parse. */
   readonly licenseKeys: Uint8Array;
   /** The latest signed time in accepted metadata, in ms, or 0. The system clock should not be earlier than this. */
   readonly latestSignedTime: number;
@@ -158,7 +159,8 @@ export async function openStoredCatalog(options: {
     permit: null,
     signedTime,
     marks: () => null,
-    // Older installers do not store the file, even if the catalog lists it.
+    // Older installers do not store these two files, even if the catalog lists them.
+    lacksFullLicenseKeys: !files.has(FULL_LICENSE_KEYS_TARGET),
     additionalRules: async (targets, tier) =>
       files.has(EVIDENCE_TARGET) ? storedRules({ anchor, targets, store }, tier) : undefined,
     recordRelease: async () => {},
@@ -167,6 +169,7 @@ export async function openStoredCatalog(options: {
 
 interface CatalogDeps extends TierDeps {
   readonly signedTime: number;
+  readonly lacksFullLicenseKeys?: boolean;
   readonly additionalRules: (
     targets: TopTargets,
     tier: TierId,
@@ -197,7 +200,10 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     revocations: withTrustError(codes.malformedMetadata, 'revocations.json', () =>
       parseRevocationList(revocations, 'revocations.json'),
     ),
-    licenseKeys,
+    licenseKeys:
+      top.has(FULL_LICENSE_KEYS_TARGET) && deps.lacksFullLicenseKeys !== true
+        ? await top.load(FULL_LICENSE_KEYS_TARGET, LIMITS.tufTargetsBytes)
+        : licenseKeys,
     latestSignedTime: signedTime,
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),

@@ -43,6 +43,7 @@ export { publicKeyOf, requireDistinctKeys, requirePublicKeys } from './driver/ke
 export { verifyConviction } from './governance/verify-proof.ts';
 export { requireValidConfig, validateMechanismConfig } from './plugins/config.ts';
 export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';
+export { expiryOf } from '@hypersync/entitlement';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';
 export type { AuditedAct, AuditHead, AuditLog } from './audit/audit-log.ts';

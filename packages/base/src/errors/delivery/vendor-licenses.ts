@@ -11,15 +11,17 @@ export const VENDOR_LICENSE_ERRORS = {
     http: 409,
   },
   'HS-1751': {
-    title: 'License cannot be renewed',
-    cause: 'The license is revoked or superseded, or it has already been renewed in another way.',
+    title: 'License cannot be renewed or changed',
+    cause:
+      'The license is revoked, replaced or superseded, it was already renewed in another way, or a change is pending.',
     hint: 'Run hyper-publish license list to find the current license of the customer.',
     exit: 65,
     http: 409,
   },
   'HS-1752': {
     title: 'Customer has several licenses',
-    cause: 'The customer has licenses with different terms in force, so the name does not say which one to renew.',
+    cause:
+      'The customer has licenses with different terms in force, so the name does not say which one is meant. Or the name fits several customers.',
     hint: 'Name the license by its serial number.',
     exit: 64,
     http: 409,

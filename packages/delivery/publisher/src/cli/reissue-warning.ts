@@ -13,10 +13,8 @@ export async function warnAboutReissues(
   for (const warning of ledgerWarnings(workspace)) context.console.warning(warning);
   const licenses = licensesToReissue(workspace, keys);
   for (const license of licenses) {
-    const { terms, key } = license;
-    context.console.warning(
-      `License ${terms.serial} of ${terms.customer} is invalid without ${key}. ${reissueAdvice(license)}`,
-    );
+    const { terms, key, name } = license;
+    context.console.warning(`License ${terms.serial} of ${name} is invalid without ${key}. ${reissueAdvice(license)}`);
   }
   return licenses.map(({ terms }) => terms.serial);
 }

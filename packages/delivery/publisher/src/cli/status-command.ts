@@ -1,6 +1,7 @@
 import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
-import { expiryPhrase, formatExpiries } from '../expiry.ts';
+import { formatExpiries } from '../expiry.ts';
+import { licenseExpiryPhrase, MAX_LISTED } from '../licenses/status.ts';
 import { describeChannels } from '../publication/publication-plan.ts';
 import { describeBehind } from '../releases/release-lines/behind-stable.ts';
 import type { WorkspaceStatus } from '../status.ts';
@@ -29,11 +30,6 @@ function formatStatus(status: WorkspaceStatus): string {
     return `${title.padEnd(12)} ${published ? `published, ${packages} packages` : 'not published'}${lacks}`;
   });
   const yanked = status.yanked.map((yank) => `${yank.package}@${yank.version} (${yank.level}): ${yank.reason}`);
-  const licenses = status.licenses.map((license) => {
-    const { serial, tier, customer, state } = license;
-    const mark = state === 'revoked' || state === 'superseded' ? ` (${state})` : '';
-    return `${serial}  ${tierName(parseTier(tier))}  ${customer}, ${license.trial === true ? 'trial, ' : ''}${expiryPhrase(license)}${mark}`;
-  });
   return [
     `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `the newest is release ${release}`}.`,
     ...describeChannels(status.channels ?? {}),
@@ -44,8 +40,21 @@ function formatStatus(status: WorkspaceStatus): string {
     section('Candidates', status.candidates),
     section('Yanked versions', yanked),
     formatExpiries(status.expiries),
-    section('Licenses', licenses),
+    section('Licenses', licenseLines(status)),
   ].join('\n');
+}
+
+function licenseLines({ licenses }: WorkspaceStatus): readonly string[] {
+  if (licenses.length > MAX_LISTED)
+    return Array.from(
+      Map.groupBy(licenses, ({ state }) => state),
+      ([state, group]) => `${group.length} ${state}`,
+    );
+  return licenses.map((license) => {
+    const { serial, tier, name, state } = license;
+    const mark = state === 'revoked' || state === 'superseded' ? ` (${state})` : '';
+    return `${serial}  ${tierName(parseTier(tier))}  ${name}, ${license.trial === true ? 'trial, ' : ''}${licenseExpiryPhrase(license)}${mark}`;
+  });
 }
 
 function installScriptLines({ installScript, registry }: WorkspaceStatus): readonly string[] {

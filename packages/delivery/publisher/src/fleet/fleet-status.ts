@@ -1,6 +1,7 @@
 import { isUninstalled, SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
 import type { Revocation, YankLevel } from '@hypersync/manifest';
-import { listLicenses } from '../licenses.ts';
+import { listLicenses, type IssuedLicense } from '../licenses.ts';
+import { latestReplacement } from '../licenses/terms.ts';
 import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
@@ -11,8 +12,12 @@ import { tallyReports, tallySources } from './tally.ts';
 
 /** A host as it last reported itself. */
 export interface FleetHost {
-  /** Null for a host without a license. */
+  /** The customer's ID, or null for a host without a license. */
   readonly customer: string | null;
+  /** The serial number of the license that the host has reported with. */
+  readonly license: string | null;
+  /** The license that the host should have instead, because it has replaced the host's. */
+  readonly replacedBy: { readonly serial: string; readonly tier: string; readonly since: string } | null;
   readonly installation: string;
   readonly tier: string | null;
   readonly channel: string;
@@ -69,6 +74,8 @@ export interface FleetStatus {
   readonly failures: readonly HostFailure[];
   /** The customers who have a valid license, but no stored report. */
   readonly neverReported: readonly string[];
+  /** The names of the listed customers whose names differ from their IDs. */
+  readonly customerNames: readonly { readonly customer: string; readonly name: string }[];
   /** The files that are not valid reports. */
   readonly damaged: readonly string[];
 }
@@ -98,7 +105,13 @@ export async function fleetStatus(workspace: Workspace, options: FleetOptions = 
   const isRecent = ({ received }: StoredReport): boolean => Date.parse(received) > now - days * DAY;
   const isInstalled = ({ report }: StoredReport): boolean => !isUninstalled(report);
   const recent = withoutDuplicates(reports.filter(isRecent)).toSorted(bySender);
-  const hosts = recent.filter(isInstalled).map((stored) => describeHost(stored, state.yanked));
+  const licenses = listLicenses(workspace);
+  const bySerial = new Map(licenses.map((one) => [one.terms.serial, one]));
+  const hosts = recent.filter(isInstalled).map((stored) => ({
+    ...describeHost(stored, state.yanked),
+    replacedBy: replacementOf(stored, bySerial, now),
+  }));
+  const silent = neverReported(licenses, reports, now);
   const failures = recent
     .flatMap(splitByTier)
     .flatMap((stored) => failuresIn(stored, contents))
@@ -117,14 +130,36 @@ export async function fleetStatus(workspace: Workspace, options: FleetOptions = 
     releases: describeReleases({ hosts, failures }, recent, state, contents),
     hosts,
     failures,
-    neverReported: neverReported(workspace, reports, now),
+    neverReported: silent,
+    customerNames: namesOf(new Set([...customersOf([...hosts, ...failures]), ...silent]), licenses),
     damaged,
   };
 }
 
-function neverReported(workspace: Workspace, reports: readonly StoredReport[], now: number): readonly string[] {
+function replacementOf(
+  { license }: StoredReport,
+  bySerial: ReadonlyMap<string, IssuedLicense>,
+  now: number,
+): FleetHost['replacedBy'] {
+  const held = bySerial.get(license?.serial ?? '');
+  if (held === undefined || held.replacedBy === null || held.replacedBy.from > now) return null;
+  const { serial, tier } = latestReplacement(held, bySerial, now).terms;
+  return { serial, tier, since: new Date(held.replacedBy.from).toISOString() };
+}
+
+function namesOf(ids: ReadonlySet<string>, licenses: readonly IssuedLicense[]): FleetStatus['customerNames'] {
+  const named = licenses.filter(({ terms, name }) => name !== terms.customer && ids.has(terms.customer));
+  const names = new Map(named.map(({ terms, name }) => [terms.customer, name]));
+  return Array.from(names, ([customer, name]) => ({ customer, name }));
+}
+
+function neverReported(
+  licenses: readonly IssuedLicense[],
+  reports: readonly StoredReport[],
+  now: number,
+): readonly string[] {
   const reported = new Set(reports.map(({ license }) => license?.customer));
-  const valid = listLicenses(workspace)
+  const valid = licenses
     .flatMap(({ terms, revoked }) => (revoked ? [] : [terms]))
     .filter(({ notBefore, expires, graceDays }) => notBefore <= now && now < expires + graceDays * DAY);
   return customersOf(valid).filter((customer) => !reported.has(customer));
@@ -144,13 +179,27 @@ function bySender(a: StoredReport, b: StoredReport): number {
   );
 }
 
-function describeHost({ license, received, report }: StoredReport, yanked: readonly Revocation[]): FleetHost {
+function describeHost(
+  { license, received, report }: StoredReport,
+  yanked: readonly Revocation[],
+): Omit<FleetHost, 'replacedBy'> {
   const { installation, tier, channel, pinned, release, installer, packages } = report;
   const recalled = yanked
     .filter((yank) => packages[yank.package] === yank.version)
     .map((yank) => ({ package: yank.package, version: yank.version, level: yank.level }));
   const customer = license?.customer ?? null;
-  return { customer, installation, tier, channel, pinned, release, installer, received, recalled };
+  return {
+    customer,
+    license: license?.serial ?? null,
+    installation,
+    tier,
+    channel,
+    pinned,
+    release,
+    installer,
+    received,
+    recalled,
+  };
 }
 
 function describeReleases(

@@ -1,5 +1,6 @@
 /** @file The tables that the terminal and the page both show. */
 import { releaseLabel } from '@hypersync/manifest';
+import { customerLabel } from '../licenses/customers.ts';
 import { printable } from '../licenses/name-text.ts';
 import type { FleetHost, FleetStatus } from './fleet-status.ts';
 import { customersOf } from './failures.ts';
@@ -28,6 +29,7 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
   const label = (release: number | null): string =>
     release === null ? 'none' : (labels.get(release) ?? String(release));
   const follows = ({ channel, pinned }: FleetHost): string => (pinned ? `${channel}, pinned` : channel);
+  const sender = senderOf(status);
   return [
     {
       title: 'Rollouts',
@@ -65,6 +67,7 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
         ),
       ),
     },
+    replacedLicenses(status, sender),
     {
       title: 'Failures',
       columns: ['Release', 'Customer', 'Outcome', 'Error', 'Installed since', 'Hosts'],
@@ -88,12 +91,26 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
     {
       title: 'Licensed customers who have never reported',
       columns: ['Customer'],
-      rows: status.neverReported.map((customer) => [customer]),
+      rows: status.neverReported.map((customer) => [sender(customer)]),
     },
   ];
 }
 
-const sender = (customer: string | null): string => customer ?? '(no license)';
+/** Returns the function that gives the text for a customer's ID. */
+function senderOf({ customerNames }: FleetStatus): (customer: string | null) => string {
+  const names = new Map(customerNames.map(({ customer, name }) => [customer, customerLabel({ id: customer, name })]));
+  return (customer) => (customer === null ? '(no license)' : (names.get(customer) ?? customer));
+}
+
+function replacedLicenses({ hosts }: FleetStatus, sender: (customer: string | null) => string): Table {
+  const rows = hosts.flatMap(({ customer, license, tier, replacedBy: next }) =>
+    next === null
+      ? []
+      : [[sender(customer), license ?? '', tier ?? 'none', next.serial, next.tier, next.since.slice(0, 10)]],
+  );
+  const columns = ['Customer', 'License', 'Installed tier', 'Replaced by', 'New tier', 'Since', 'Hosts'];
+  return { title: 'Replaced licenses in use', columns, rows: counted(rows) };
+}
 
 /** Merges equal rows, and appends how many there were. */
 function counted(rows: readonly (readonly string[])[]): readonly (readonly Cell[])[] {

@@ -1,6 +1,6 @@
 /** @file Changes the license ledger, under the tree's lock and only in an up-to-date workspace. */
 import { join } from 'node:path';
-import { bytesEqual, codes, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, isHyperSyncError, LIMITS, type HyperSyncError } from '@hypersync/base';
 import { readBucketLocation } from '../bucket/location.ts';
 import type { Bucket } from '../bucket/working-copy.ts';
 import { isTracked } from '../clone/git.ts';
@@ -14,25 +14,45 @@ import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, recoverTree } from '../tree/tree-transaction.ts';
 import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { ledgerFile, readRecords, requireRecords, unsharedRecords, type LicenseRecord } from './records.ts';
+import { licensesIn, type IssuedLicense } from './list.ts';
+import { ledgerFile, readLedger, requireRecords, unsharedRecords, type Ledger, type LicenseRecord } from './records.ts';
 
-/** Adds a record to the license ledger. It can be called once. */
-export type AddRecord = (record: LicenseRecord) => Promise<void>;
+/** The license ledger, open for one change. */
+export interface OpenLedger {
+  /** The licenses before the change, oldest first. */
+  readonly all: readonly IssuedLicense[];
+  add(record: LicenseRecord): Promise<void>;
+  rename(ids: readonly string[], name: string): Promise<void>;
+}
 
 /**
  * Locks the tree, checks that the workspace is current, and runs a function that may issue a license.
  * @throws HS-1745, HS-1750 or HS-1824 if the keys, the records or the tree are not current.
  */
-export function withLedger<T>(workspace: Workspace, use: (add: AddRecord) => Promise<T>): Promise<T> {
+export function withLedger<T>(workspace: Workspace, use: (ledger: OpenLedger) => Promise<T>): Promise<T> {
   return withTree(workspace, async () => {
-    const add = await openForIssuing(workspace);
+    const bucket = await bucketForIssuing(workspace);
     requireRecords(workspace);
     const state = readState(workspace.paths.tree, workspace.vendor);
     const heads = readHeads(workspace.paths.tree);
     adoptKeys(workspace, state.keys);
     checkKeysMatchTree(workspace, readKeys(workspace), { heads, state, now: workspace.clock.now() });
     await checkNotBehindRegistry(workspace, heads);
-    return use(add);
+    const ledger = readLedger(workspace);
+    return use({
+      all: licensesIn(workspace, ledger, state.revokedSerials),
+      add: async (record) => {
+        if (!isHyperSyncError(bucket))
+          return commit(workspace, bucket, { ...ledger, licenses: [...ledger.licenses, record] });
+        const detail = `the license is recorded only in licenses/ until you run hyper-publish license sync. ${bucket.message}`;
+        workspace.onProgress({ step: 'note', detail });
+      },
+      rename: async (ids, name) => {
+        if (isHyperSyncError(bucket)) throw bucket;
+        const others = ledger.customers?.filter(({ id }) => !ids.includes(id)) ?? [];
+        await commit(workspace, bucket, { ...ledger, customers: [...others, ...ids.map((id) => ({ id, name }))] });
+      },
+    });
   });
 }
 
@@ -45,7 +65,7 @@ export function syncLedger(workspace: Workspace, { noneIssued = false } = {}): P
     const bucket = await bucketOf(workspace);
     if (!noneIssued) requireRecords(workspace);
     const added = unsharedRecords(workspace).map(({ terms }) => terms.serial);
-    await commit(workspace, bucket, readRecords(workspace));
+    await commit(workspace, bucket, readLedger(workspace));
     return added;
   });
 }
@@ -62,17 +82,15 @@ async function withTree<T>(workspace: Workspace, use: () => Promise<T>): Promise
 }
 
 /**
- * Returns the function that records a new license. A workspace outside Git may issue while its bucket is unreachable,
- * because such a workspace keeps the record in `licenses/`.
+ * Opens the bucket, or returns the error if the workspace may issue without it. A workspace outside Git may, because it
+ * keeps the record in `licenses/`.
  */
-async function openForIssuing(workspace: Workspace): Promise<AddRecord> {
+async function bucketForIssuing(workspace: Workspace): Promise<Bucket | null | HyperSyncError> {
   try {
-    const bucket = await bucketOf(workspace);
-    return (record) => commit(workspace, bucket, [...readRecords(workspace), record]);
+    return await bucketOf(workspace);
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code === codes.storedTreeConflict || isTracked(workspace)) throw thrown;
-    const detail = `the license is recorded only in licenses/ until you run hyper-publish license sync. ${thrown.message}`;
-    return async () => workspace.onProgress({ step: 'note', detail });
+    return thrown;
   }
 }
 
@@ -81,10 +99,10 @@ async function bucketOf(workspace: Workspace): Promise<Bucket | null> {
   return location && (await import('../bucket/working-copy.ts')).openBucket(workspace, location, undefined);
 }
 
-async function commit({ paths }: Workspace, bucket: Bucket | null, records: readonly LicenseRecord[]): Promise<void> {
-  const file = ledgerFile(records);
+async function commit({ paths }: Workspace, bucket: Bucket | null, ledger: Ledger): Promise<void> {
+  const file = ledgerFile(ledger);
   const present = readBounded(join(paths.tree, file.path), LIMITS.licenseLedgerBytes);
-  if (present !== null && bytesEqual(present, file.bytes)) return;
+  if (present !== null && Buffer.compare(present, file.bytes) === 0) return;
   if (bucket === null) commitFiles(paths.tree, [file]);
   else await bucket.commit([file]);
 }

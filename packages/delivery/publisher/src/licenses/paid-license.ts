@@ -2,31 +2,34 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseTier, tierCovers, tierName } from '@hypersync/manifest';
 import type { Workspace } from '../workspace.ts';
-import { cleanName, resolveCustomers } from './customers.ts';
+import { cleanName, customerIds } from './customers.ts';
 import type { IssuedLicense } from './list.ts';
 import { isTrial, successorsOf } from './relations.ts';
-import { expiryDay } from './terms.ts';
+import { endPhrase } from './terms.ts';
 
 /**
- * Returns a customer's newest paid license, and notes the other licenses in force that a license renewal leaves out.
+ * Returns a customer's newest paid license, and notes the other licenses in force that the command leaves out.
  * @throws HS-1751 if there is none or it is revoked, or HS-1752 if an older one in force grants more.
  */
 export function requirePaidLicense(
   workspace: Workspace,
   customer: string,
   all: readonly IssuedLicense[],
+  command: 'renew' | 'change',
 ): IssuedLicense {
-  const names = resolveCustomers(workspace, [customer]);
+  const names = customerIds(all, customer);
   const own = all.filter(({ terms }) => names.includes(terms.customer));
   const newest = own.findLast((license) => isCurrentPaid(license, own));
   if (newest === undefined) {
     throw new HyperSyncError(codes.licenseNotRenewable, `${cleanName(customer)} has only had trials.`, {
-      hint: 'To extend a trial, name it by its serial number, which hyper-publish license list lists.',
+      hint: `To ${command} a trial, name it by its serial number. To sell a license that replaces it, run hyper-publish license issue.`,
     });
   }
   if (newest.revoked) throw revokedError(newest, own);
 
-  const inForce = own.filter(({ revoked, terms }) => !revoked && terms.expires > workspace.clock.now());
+  const inForce = own.filter(
+    ({ revoked, replacedBy, terms }) => !revoked && replacedBy === null && terms.expires > workspace.clock.now(),
+  );
   const paid = inForce.filter((other) => !isTrial(other, own));
   const rivals = paid.filter((other) => !covers(newest, other));
   if (rivals.length > 0) {
@@ -35,28 +38,30 @@ export function requirePaidLicense(
       codes.licenseAmbiguous,
       `${cleanName(customer)} has licenses with different terms: ${listed}.`,
       {
-        hint: `Name the license by its serial number. For the newest: hyper-publish license renew ${newest.terms.serial}`,
+        hint: `Name the license by its serial number. For the newest: hyper-publish license ${command} ${newest.terms.serial}`,
       },
     );
   }
 
   const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
+  const done = command === 'renew' ? 'renewed' : 'changed';
   for (const smaller of paid.filter((other) => !covers(other, newest)))
-    note(`${label(smaller)} is superseded by ${label(newest)}, and is not renewed`);
+    note(`${label(smaller)} is superseded by ${label(newest)}, and is not ${done}`);
+  if (command === 'change') return newest;
   for (const trial of inForce.filter((other) => isTrial(other, own) && successorsOf(other, own).length === 0))
     note(`the trial ${label(trial)} is still running, and is not renewed`);
   return newest;
 }
 
-/** Returns the refusal to renew a revoked license, which names the paid license that remains. */
-export function revokedError({ terms }: IssuedLicense, all: readonly IssuedLicense[]): HyperSyncError {
+/** Returns the refusal to renew or change a revoked license, which names the paid license that remains. */
+export function revokedError({ terms, name }: IssuedLicense, all: readonly IssuedLicense[]): HyperSyncError {
   const own = all.filter((other) => other.terms.customer === terms.customer);
   const remaining = own.findLast((other) => !other.revoked && isCurrentPaid(other, own));
   const hint =
     remaining === undefined
       ? 'The customer has no other paid license, so issue a new one.'
       : `The customer still has ${label(remaining)}. To renew that: hyper-publish license renew ${remaining.terms.serial}`;
-  const message = `License ${terms.serial} of ${cleanName(terms.customer)} is revoked.`;
+  const message = `License ${terms.serial} of ${cleanName(name)} is revoked.`;
   return new HyperSyncError(codes.licenseNotRenewable, message, { hint });
 }
 
@@ -74,5 +79,5 @@ function covers({ terms: a }: IssuedLicense, { terms: b }: IssuedLicense): boole
 function label(license: IssuedLicense): string {
   const { serial, tier, nodes } = license.terms;
   const limit = nodes === 0 ? '' : `, ${nodes} nodes`;
-  return `${serial} (${tierName(parseTier(tier))}${limit}, until ${expiryDay(license)})`;
+  return `${serial} (${tierName(parseTier(tier))}${limit}, ${endPhrase(license)})`;
 }

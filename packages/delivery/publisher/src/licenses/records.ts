@@ -12,7 +12,6 @@ import {
   fromUtf8,
   HyperSyncError,
   LIMITS,
-  parseJson,
   sha512Hex,
   toUtf8,
   type JsonValue,
@@ -34,6 +33,8 @@ export interface LicenseRecord {
   readonly digest?: string;
   /** For a license renewal, the license that it continues, and the time from which its days were counted. */
   readonly renews?: { readonly serial: string; readonly from: number };
+  /** For a change of tier or node limit, the license whose end it keeps. */
+  readonly changes?: string;
   /** The serial numbers of the licenses that it replaces from its start. Read it with {@link replacedSerials}. */
   readonly replaces?: readonly string[];
 }
@@ -46,24 +47,39 @@ export function replacedSerials({ replaces, renews }: LicenseRecord): readonly s
   return replaces ?? (renews === undefined ? [] : [renews.serial]);
 }
 
+/** The contents of the license ledger. */
+export interface Ledger {
+  readonly licenses: readonly LicenseRecord[];
+  /** The customers who were renamed, with their present names. */
+  readonly customers?: readonly { readonly id: string; readonly name: string }[];
+}
+
 /** The path of the license ledger, relative to the tree. */
 export const LEDGER_PATH = '.publish/licenses.json';
 
 const CONFLICT_MARKER = /^(<{7}|={7}|>{7})/m;
 
-/** Reads the records of the license ledger and of `licenses/`, oldest first. */
-export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
-  const all = [...readLedger(workspace), ...readLocalRecords(workspace)];
-  const bySerial = new Map(all.map((record) => [record.terms.serial, record]));
-  return [...bySerial.values()].sort(
-    (a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence,
-  );
+/** The ledger that was last read or written. A command reads the ledger several times, and parsing it is slow. */
+let parsed: { readonly bytes: Uint8Array; readonly ledger: Ledger } | undefined;
+
+/** Reads the license ledger, together with the records in `licenses/` that it lacks. The oldest license comes first. */
+export function readLedger(workspace: Workspace): Ledger {
+  const ledger = readShared(workspace);
+  const licenses = [...ledger.licenses, ...unsharedRecords(workspace, ledger)];
+  licenses.sort((a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence);
+  return { ...ledger, licenses };
 }
 
-/** Lists the records that the license ledger lacks, and that a clone would not see. */
-export function unsharedRecords(workspace: Workspace): readonly LicenseRecord[] {
-  const shared = new Set(readLedger(workspace).map(({ terms }) => terms.serial));
-  return readLocalRecords(workspace).filter(({ terms }) => !shared.has(terms.serial));
+/** Reads the records of all licenses, oldest first. */
+export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
+  return readLedger(workspace).licenses;
+}
+
+/** Lists the records in `licenses/` that the license ledger lacks, and that a clone would not see. */
+export function unsharedRecords(workspace: Workspace, ledger = readShared(workspace)): readonly LicenseRecord[] {
+  const shared = new Set(ledger.licenses.map(({ terms }) => terms.serial));
+  const names = namesIn(workspace.paths.licenses).filter((name) => name.endsWith('.json'));
+  return names.filter((name) => !shared.has(name.slice(0, -5))).map((name) => readLocalRecord(workspace, name));
 }
 
 /**
@@ -72,7 +88,7 @@ export function unsharedRecords(workspace: Workspace): readonly LicenseRecord[] 
  */
 export function lacksRecords(workspace: Workspace): boolean {
   if (pathExists(join(workspace.paths.tree, LEDGER_PATH))) return false;
-  return readLocalRecords(workspace).length === 0 && isTracked(workspace);
+  return unsharedRecords(workspace).length === 0 && isTracked(workspace);
 }
 
 /** Throws HS-1750 if the workspace cannot tell which licenses have been issued. */
@@ -85,9 +101,10 @@ export function requireRecords(workspace: Workspace): void {
 /**
  * Encodes the license ledger. It is one line, so Git never merges two copies that have used the same sequence number.
  */
-export function ledgerFile(licenses: readonly LicenseRecord[]): TreeFile {
-  const ledger = { schemaVersion: 1, kind: 'license-ledger', licenses };
-  return { path: LEDGER_PATH, bytes: canonicalJsonBytes(ledger as unknown as JsonValue) };
+export function ledgerFile(ledger: Ledger): TreeFile {
+  const bytes = toUtf8(JSON.stringify({ schemaVersion: 1, kind: 'license-ledger', ...ledger }));
+  parsed = { bytes, ledger };
+  return { path: LEDGER_PATH, bytes };
 }
 
 /** Writes a record to `licenses/`, with its token if that is known. */
@@ -105,7 +122,8 @@ export function storeLocally(workspace: Workspace, record: LicenseRecord, token?
  * Copies to `licenses/` the records that would be lost if the license ledger of another tree replaced the workspace's.
  */
 export function preserveRecords(workspace: Workspace, tree: string): void {
-  const incoming = new Set(readLedger({ paths: { ...workspace.paths, tree } }).map(({ terms }) => terms.serial));
+  const { licenses } = readShared({ paths: { ...workspace.paths, tree } });
+  const incoming = new Set(licenses.map(({ terms }) => terms.serial));
   for (const record of readRecords(workspace)) {
     if (!incoming.has(record.terms.serial)) storeLocally(workspace, record);
   }
@@ -132,35 +150,38 @@ export function isSerial(text: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(text);
 }
 
-function readLedger({ paths }: Pick<Workspace, 'paths'>): readonly LicenseRecord[] {
+function readShared({ paths }: Pick<Workspace, 'paths'>): Ledger {
   const path = join(paths.tree, LEDGER_PATH);
-  if (!pathExists(path)) return [];
-  const ledger = readJson(path, LIMITS.licenseLedgerBytes) as { readonly licenses?: unknown } | null;
-  if (!Array.isArray(ledger?.licenses) || !ledger.licenses.every(isRecord)) throw damaged(path);
-  return ledger.licenses;
+  const bytes = readBounded(path, LIMITS.licenseLedgerBytes);
+  if (bytes === null) return { licenses: [] };
+  if (parsed === undefined || Buffer.compare(bytes, parsed.bytes) !== 0)
+    parsed = { bytes, ledger: parse(bytes, path, isLedger) };
+  return parsed.ledger;
 }
 
-function readLocalRecords(workspace: Workspace): readonly LicenseRecord[] {
-  const names = namesIn(workspace.paths.licenses).filter((name) => name.endsWith('.json'));
-  return names.map((name) => {
-    const path = join(workspace.paths.licenses, name);
-    const record = readJson(path, LIMITS.licenseBytes);
-    if (!isRecord(record)) throw damaged(path);
-    if (record.digest !== undefined) return record;
-    const token = readToken(workspace, record.terms.serial);
-    return token === null ? record : { ...record, digest: tokenDigest(token) };
-  });
+function readLocalRecord(workspace: Workspace, name: string): LicenseRecord {
+  const path = join(workspace.paths.licenses, name);
+  const record = parse(readBounded(path, LIMITS.licenseBytes) ?? new Uint8Array(), path, isRecord);
+  if (record.digest !== undefined) return record;
+  const token = readToken(workspace, record.terms.serial);
+  return token === null ? record : { ...record, digest: tokenDigest(token) };
 }
 
-function readJson(source: string, maxBytes: number): unknown {
-  const bytes = readBounded(source, maxBytes) ?? new Uint8Array();
-  if (CONFLICT_MARKER.test(Buffer.from(bytes).toString('latin1'))) {
+/** Parses the vendor's own records. `parseJson` would take several times as long for a large ledger. */
+function parse<T>(bytes: Uint8Array, source: string, isValid: (value: unknown) => value is T): T {
+  const text = new TextDecoder().decode(bytes);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (cause) {
+    if (!CONFLICT_MARKER.test(text)) throw damaged(source, cause);
     const message = `${source} has Git conflict markers, because two copies of the workspace have issued licenses.`;
     throw new HyperSyncError(codes.licenseRecordDamaged, message, {
       hint: 'Do not merge the file. Discard this clone and the tokens that it has issued, and repeat the job in a fresh clone. If the markers were pushed, revert that commit first.',
     });
   }
-  return parseJson(bytes, { maxBytes, maxDepth: 6, source });
+  if (!isValid(value)) throw damaged(source);
+  return value;
 }
 
 const integer = (value: unknown): value is number => Number.isSafeInteger(value);
@@ -169,6 +190,7 @@ const isRecord = shape.record<LicenseRecord>({
   terms: shape.record<LicenseTerms>({
     vendor: shape.anyText,
     customer: shape.anyText,
+    name: shape.optional(shape.anyText),
     serial: (serial): serial is string => shape.anyText(serial) && isSerial(serial),
     tier: shape.anyText,
     nodes: integer,
@@ -183,9 +205,15 @@ const isRecord = shape.record<LicenseRecord>({
   key: shape.anyText,
   digest: shape.optional(shape.anyText),
   renews: shape.optional(shape.record({ serial: shape.anyText, from: integer })),
+  changes: shape.optional(shape.anyText),
   replaces: shape.optional(shape.list(shape.anyText)),
 });
 
-function damaged(path: string): HyperSyncError {
-  return new HyperSyncError(codes.licenseRecordDamaged, `${path} has a malformed license record.`);
+const isLedger = shape.record<Ledger>({
+  licenses: shape.list(isRecord),
+  customers: shape.optional(shape.list(shape.record({ id: shape.anyText, name: shape.anyText }))),
+});
+
+function damaged(path: string, cause?: unknown): HyperSyncError {
+  return new HyperSyncError(codes.licenseRecordDamaged, `${path} has a malformed license record.`, { cause });
 }

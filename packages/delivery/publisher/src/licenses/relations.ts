@@ -3,8 +3,8 @@ import { looksLikeTrial, supersedes } from '@hypersync/entitlement';
 import { TIERS } from '@hypersync/manifest';
 import { readKeys, type KeyRecord } from '../keyring.ts';
 import type { Workspace } from '../workspace.ts';
-import { listLicenses, type IssuedLicense } from './list.ts';
-import { isReissueOf } from './terms.ts';
+import { licensesOf, listLicenses, type IssuedLicense } from './list.ts';
+import { replacedSerials } from './records.ts';
 
 /**
  * Checks whether a license is a trial. A license without the `trial` field is compared with the licenses that were in
@@ -22,17 +22,24 @@ export function isTrial({ terms }: IssuedLicense, all: readonly IssuedLicense[])
   );
 }
 
-/** Lists the unrevoked licenses that replace `license`. A trial replaces only an earlier trial of its tier. */
+/** Lists the unrevoked licenses that replace or supersede `license`. */
 export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense[]): readonly IssuedLicense[] {
+  const own = licensesOf(all, license.terms.customer);
+  return own.filter((other) => succeeds(other, license, own));
+}
+
+/** Checks whether `other` takes the place of `license`. A trial takes the place only of an earlier trial of its tier. */
+export function succeeds(other: IssuedLicense, license: IssuedLicense, all: readonly IssuedLicense[]): boolean {
   const { terms } = license;
-  const own = all.filter((other) => other.terms.customer === terms.customer);
-  const position = own.findIndex((other) => other.terms.serial === terms.serial);
-  return own.filter((other, index) => {
-    if (other.revoked) return false;
-    if (isReissueOf(other, license)) return true;
-    if (!isTrial(other, own)) return supersedes(other.terms, terms, TIERS);
-    return index > position && other.terms.tier === terms.tier && isTrial(license, own);
-  });
+  if (other.revoked || other.terms.customer !== terms.customer) return false;
+  if (license.replacedBy?.serial === other.terms.serial || replacedSerials(other).includes(terms.serial)) return true;
+  if (!isTrial(other, all)) return supersedes(other.terms, terms, TIERS);
+  return other.terms.tier === terms.tier && isTrial(license, all) && all.indexOf(other) > all.indexOf(license);
+}
+
+/** Checks whether a customer still needs `license` at `now`, because its successor starts later. */
+export function isNeededUntil({ terms }: IssuedLicense, license: IssuedLicense, now: number): boolean {
+  return terms.notBefore > Math.max(now, license.terms.notBefore);
 }
 
 /**
@@ -42,10 +49,14 @@ export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense
 export function licensesToReissue(workspace: Workspace, keys = readKeys(workspace)): readonly IssuedLicense[] {
   if (!keys.some(({ role, state }) => role === 'licenses' && state === 'revoked')) return [];
   const all = listLicenses(workspace);
-  return all
-    .filter((license) => !license.revoked && hasRevokedKey(license, keys))
-    .filter((license) => license.terms.expires > workspace.clock.now() || !isTrial(license, all))
-    .filter((license) => successorsOf(license, all).length === 0);
+  const byCustomer = Map.groupBy(all, ({ terms }) => terms.customer);
+  const now = workspace.clock.now();
+  return all.filter((license) => {
+    const own = byCustomer.get(license.terms.customer) ?? [];
+    if (license.revoked || !hasRevokedKey(license, keys)) return false;
+    if (license.terms.expires <= now && isTrial(license, own)) return false;
+    return !own.findLast((other) => succeeds(other, license, own) && !isNeededUntil(other, license, now));
+  });
 }
 
 /** Says how to replace a license whose key is revoked. It omits `--out`, which could put the token into a commit. */

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { cannotWrite, codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
-import { issueLicense, type LicenseTerms } from '@hypersync/entitlement';
+import { issueLicense, statesTerms, type LicenseTerms } from '@hypersync/entitlement';
 import { writeDurably } from '../durable-files.ts';
 import type { Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
@@ -27,16 +27,14 @@ export function licenseToken(workspace: Workspace, serial: string): string {
 /**
  * Returns a license's token. A clone signs the recorded terms again, which gives the same token because Ed25519 is
  * deterministic.
- * @throws HS-1753 if it does not, which means that the record was altered.
+ * @throws HS-1753 if the token does not state the recorded terms, which means that the record was altered.
  */
 export async function recoverToken(workspace: Workspace, keyring: Keyring, license: LicenseRecord): Promise<string> {
   const { terms, key, digest } = license;
   const stored = readToken(workspace, terms.serial);
-  if (stored !== null) return stored;
-  const token = await signToken(terms, keyring.signer(key));
-  if (tokenDigest(token) === digest) return token;
-  const message = `The recorded terms of ${terms.serial} do not match the recorded digest of its token.`;
-  throw new HyperSyncError(codes.licenseRecordDamaged, message);
+  const token = stored ?? (await signToken(terms, keyring.signer(key)));
+  if (stored === null ? tokenDigest(token) === digest : statesTerms(stored, terms)) return token;
+  throw new HyperSyncError(codes.licenseRecordDamaged, `The recorded terms of ${terms.serial} do not match its token.`);
 }
 
 /** Makes sure that a license's token is in `licenses/`, and copies it to `out`. It can be repeated. */

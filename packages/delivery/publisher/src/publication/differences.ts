@@ -72,7 +72,7 @@ function changedFields(prefix: string, before: object, after: object): string[] 
 
 /** Lists the changes of the state that no tier and no channel shows. */
 export function otherChanges(before: CatalogState, after: CatalogState): readonly string[] {
-  const serials = after.revokedSerials.filter((serial) => !before.revokedSerials.includes(serial));
+  const serials = [...new Set(after.revokedSerials).difference(new Set(before.revokedSerials))];
   const targets = Object.keys(after.targets ?? {}).filter((name) => after.targets?.[name] !== before.targets?.[name]);
   return [
     ...releaseChanges(before, after),

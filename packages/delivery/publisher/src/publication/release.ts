@@ -11,6 +11,7 @@ import {
 } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
+  FULL_LICENSE_KEYS_TARGET,
   RELEASE_LINES_FIELD,
   SIGSTORE_ROOT_TARGET,
   SINGLE_RELEASE_LINE,
@@ -236,7 +237,7 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
     timestampAuthorities: [],
   };
   return new Map([
-    ['license-keys.json', json(licenseKeys(workspace, keyring.records, state.revokedSerials))],
+    ...licenseKeyTargets(request, state.revokedSerials),
     ['policy.json', json(signerPolicy(workspace, keyring.records, Object.keys(state.packages)))],
     ['revocations.json', json(revocations)],
     [SIGSTORE_ROOT_TARGET, toUtf8(evidence?.trustedRoot ?? JSON.stringify(emptyRoot))],
@@ -246,6 +247,23 @@ function topTargets(request: ReleaseRequest, state: CatalogState): ReadonlyMap<s
       ? []
       : [[EVIDENCE_TARGET, canonicalJsonBytes(evidence.signed as unknown as JsonValue)] as const]),
   ]);
+}
+
+/**
+ * Builds `license-keys.json`. Releases up to 0.5.0 limit its size, so if the revocations do not all fit, it keeps the
+ * first ones, and a second file has all.
+ */
+function licenseKeyTargets({ workspace, keyring }: ReleaseRequest, revoked: readonly string[]): [string, Uint8Array][] {
+  const encode = (serials: readonly string[]): Uint8Array => json(licenseKeys(workspace, keyring.records, serials));
+  const full = encode(revoked);
+  if (full.length <= LIMITS.policyBytes) return [['license-keys.json', full]];
+  let room = LIMITS.policyBytes - encode([]).length;
+  // Each entry also takes two quotes and a comma.
+  const fitting = revoked.filter((serial) => (room -= serial.length + 3) >= 0);
+  return [
+    ['license-keys.json', encode(fitting)],
+    [FULL_LICENSE_KEYS_TARGET, full],
+  ];
 }
 
 /** Builds the signer policy, with one rule per published package. Retired keys stay allowed unless they are revoked. */

@@ -39,7 +39,7 @@ export function skipReleases(start: Draft, seen: readonly SeenMetadata[], skip: 
   const serials = seen.flatMap(
     ({ catalog }) => parseLicenseKeys(catalog.licenseKeys, 'license-keys.json').revokedSerials,
   );
-  const revokedSerials = [...new Set([...state.revokedSerials, ...serials])].sort();
+  const revokedSerials = [...new Set([...serials, ...state.revokedSerials])];
   let draft = withSeenRecalls({ ...start, state: { ...state, release, revokedSerials } }, seen);
   const stable = stableRelease(draft.state);
   if (stable !== null && stable.number <= release) {

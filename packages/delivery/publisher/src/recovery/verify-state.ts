@@ -1,7 +1,7 @@
 /** @file Checks the unsigned state of a surviving tree against the tree's signed metadata. */
 import { join } from 'node:path';
 import { isHyperSyncError, LIMITS } from '@hypersync/base';
-import { EVIDENCE_TARGET } from '@hypersync/manifest';
+import { EVIDENCE_TARGET, FULL_LICENSE_KEYS_TARGET } from '@hypersync/manifest';
 import { verifyEvidence } from '@hypersync/trust';
 import { withRecallsAsListed } from '../ceremony/derive.ts';
 import { readBounded } from '../durable-files.ts';
@@ -15,7 +15,13 @@ import { indexDigestsIn, readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
 
-const DERIVED_TARGETS = ['license-keys.json', 'policy.json', 'revocations.json', 'trusted_root.json'];
+const DERIVED_TARGETS = [
+  'license-keys.json',
+  FULL_LICENSE_KEYS_TARGET,
+  'policy.json',
+  'revocations.json',
+  'trusted_root.json',
+];
 
 /**
  * Checks that the state leads to exactly the signed targets, manifests and release indexes, and that a package key has

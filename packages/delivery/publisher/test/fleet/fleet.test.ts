@@ -57,6 +57,18 @@ describe('hyper-publish fleet', () => {
     expect(stdout).toMatch(/^ +Globex +core +stable +2 +2$/m);
   });
 
+  it('shows who still runs a license whose successor has started', async () => {
+    const license = (...args: string[]) => runSigning(vendor, 'license', ...args);
+    await license('issue', '--customer', 'C-1', '--name', 'Globex', '--tier', 'core', '--serial', 'first');
+    await license('renew', 'first', '--serial', 'second');
+    await license('change', 'second', '--tier', 'basic', '--from', '2030-06-01', '--serial', 'third');
+    store('C-1', reportAfter(1), { serial: 'first' });
+    store('C-1', reportAfter(2), { serial: 'second' });
+    const { hosts } = (await runCli(vendor, ['fleet', '--output', 'json'])).json();
+    expect(hosts).toMatchObject([{ license: 'first', replacedBy: { serial: 'second' } }, { replacedBy: null }]);
+    expect((await runCli(vendor, ['fleet'])).stdout).toMatch(/^ +Globex \(C-1\) +first +core +second +core +\S+ +1$/m);
+  });
+
   it('drops uninstalled hosts but not their failures, and lists the customers who have never reported', async () => {
     const { workspace, passphrase } = vendor;
     for (const [customer, days] of Object.entries({ Globex: 9, Quiet: 9, Expired: 1 }))

@@ -1,9 +1,10 @@
 import { readFileSync, statSync } from 'node:fs';
-import { seededRandom } from '@hypersync/base';
+import { LIMITS, seededRandom } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../../src/index.ts';
 import { licensesToReissue } from '../../src/licenses.ts';
+import { changeCatalog } from '../../src/publication/change-catalog.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
 
@@ -77,6 +78,24 @@ describe('a license', () => {
   it('is not issued if it names more nodes than its tier allows', async () => {
     const issued = await runSigning(vendor, 'license', 'issue', '--customer', 'G', '--tier', 'Basic', '--nodes', '500');
     expect(issued).toMatchObject({ code: 64, stderr: expect.stringContaining('500 would have no effect') });
+  });
+
+  it('stays revoked when its revocation no longer fits into license-keys.json', async () => {
+    const { workspace, passphrase } = vendor;
+    const ended = await issue({ serial: 'ended'.padEnd(100, '-'), days: 1 });
+    const others = Array.from({ length: 2600 }, (_, index) => String(index).padEnd(100, '-'));
+    await changeCatalog(workspace, passphrase, {}, async (state) => ({
+      state: { ...state, revokedSerials: [ended.terms.serial, ...others] },
+      artifacts: [],
+    }));
+    await issue({ serial: 'forever', days: undefined, expires: null });
+    await revokeLicense(workspace, passphrase, 'forever');
+
+    await expect(verified(ended.token.reveal())).rejects.toMatchObject({ code: 'HS-1307' });
+    const short = (await vendor.client()).files().get('license-keys.json')!;
+    expect(short.length).toBeLessThanOrEqual(LIMITS.policyBytes);
+    expect(parseLicenseKeys(short, 'short').revokedSerials).toContain('forever');
+    expect(parseLicenseKeys(short, 'short').revokedSerials).not.toContain(ended.terms.serial);
   });
 
   it('is rejected once it is revoked', async () => {

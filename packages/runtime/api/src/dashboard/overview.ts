@@ -98,6 +98,7 @@ function expiries({ installation }: FeedState, now: number): HTMLElement {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { license, title } = installation;
   if (license === null) return quiet(`The ${title} tier requires no license.`);
+  if (license.expires === null) return h('p', {}, `The license of ${license.customer} has no end date.`);
   const left = Date.parse(license.expires) - now;
   const when = left < 0 ? `expired ${ago(-left)} ago` : `expires in ${ago(left)}, on ${day(license.expires)}`;
   return h('p', {}, `The license of ${license.customer} ${when}. Expiry never stops a running cluster.`);

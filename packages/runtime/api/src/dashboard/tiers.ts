@@ -19,7 +19,7 @@ export function tiers(known: FeedState): Child {
       ['Maximum cluster size', maxNodes === 0 ? 'no limit' : `${maxNodes} nodes`],
       ['Support', present?.support === '' ? 'none' : (present?.support ?? '–')],
       ['License', license === null ? 'not required' : `${license.customer}, ${license.serial}`],
-      ...(license === null ? [] : [['Expires', day(license.expires)] as const]),
+      ...(license === null ? [] : [['Expires', license.expires === null ? 'never' : day(license.expires)] as const]),
     ]),
     next === undefined
       ? null

@@ -1,6 +1,6 @@
 /** @file The REST handlers for the installation, the probes, the metrics and the API documents. */
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
-import { awaitScheduledEpoch, runningQuarantines, type Host } from '@hypersync/host';
+import { awaitScheduledEpoch, expiryOf, runningQuarantines, type Host } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { openApi30 } from '../contract/document-30.ts';
@@ -56,7 +56,7 @@ export const getInstallation: Handler = async (_call, { host, nodeOrNull, audit 
             customer: license.customer,
             serial: license.serial,
             tier: license.tier,
-            expires: new Date(license.expires).toISOString(),
+            expires: expiryOf(license),
             graceDays: license.graceDays,
           },
     plugins: pluginsOf(host),

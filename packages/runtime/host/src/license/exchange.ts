@@ -1,7 +1,7 @@
 /** @file What the members tell each other and their operator about their licenses. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { shape, type NodeState, type UpdaterState } from '@hypersync/base/updater';
-import type { License } from '@hypersync/entitlement';
+import { expiryOf, type License } from '@hypersync/entitlement';
 import type { NodeId } from '@hypersync/interface';
 import type { FollowedLicense } from '../plugins/follow-license.ts';
 import { licenseWarning, type LicenseWarning } from '../plugins/license-warning.ts';
@@ -131,7 +131,7 @@ export class LicenseExchange implements Licenses {
 }
 
 function summaryOf({ serial, customer, tier, nodes, expires }: License): LicenseSummary {
-  return { serial, customer, tier, nodes, expires: new Date(expires).toISOString() };
+  return { serial, customer, tier, nodes, expires: expiryOf({ expires }) };
 }
 
 function noticesOf(member: NodeId, { license: warning, holding }: LicenseReport, differ: boolean): LicenseNotice[] {

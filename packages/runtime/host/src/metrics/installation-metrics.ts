@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { hasEnd } from '@hypersync/entitlement';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Host } from '../plugins/host.ts';
 import { each, info, single, type Family } from './family.ts';
@@ -29,8 +30,8 @@ export function installationMetrics(
     single(
       'gauge',
       'hypersync_license_expiry_timestamp_seconds',
-      'Expiry time of the license. Expiry does not stop a running cluster.',
-      limits.license === null ? null : limits.license.expires / 1000,
+      'Expiry time of the license; absent if it has no end. Expiry does not stop a running cluster.',
+      limits.license === null || !hasEnd(limits.license) ? null : limits.license.expires / 1000,
     ),
     single(
       'gauge',

@@ -1,6 +1,6 @@
 /** @file Tells ahead of time what a node's license will stop allowing. */
 import { clip, oneOf, record, text } from '@hypersync/base/shape';
-import { graceEnd } from '@hypersync/entitlement';
+import { graceEnd, licensee } from '@hypersync/entitlement';
 import type { NodeLimits } from './node-limits.ts';
 
 /** A license that needs the operator's attention. */
@@ -29,7 +29,7 @@ export function licenseWarning(limits: NodeLimits, members: number, now: number)
   if (nextRefusal !== null) return unusable(nextRefusal.message);
   if (license === null) return null;
 
-  const name = clip(`The license ${license.serial} of ${license.customer}`);
+  const name = clip(`The license ${license.serial} of ${licensee(license)}`);
   if (license.nodes > 0 && members > license.nodes)
     return unusable(`${name} has a node limit of ${license.nodes}, and the cluster has ${members} members.`);
   if (license.expires - now > WARNING_MS) return null;

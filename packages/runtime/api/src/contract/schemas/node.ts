@@ -45,10 +45,14 @@ export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
     replacement: orNull(text('The version to use instead; null if there is none.')),
   }),
   License: object('The license of this installation. Its expiry never stops a running cluster.', {
-    customer: text('Licensee.'),
+    customer: text('The ID of the customer.'),
     serial: text('Serial number.'),
     tier: text('Licensed tier.'),
-    expires: moment('Expiry time. New installations are blocked once the grace period after it has ended.'),
+    expires: orNull(
+      moment(
+        'Expiry time; null if the license has no end. New installations are blocked once the grace period after it has ended.',
+      ),
+    ),
     graceDays: count('Length of the grace period, in days.'),
   }),
   Plugin: object('A verified plugin.', {
