@@ -7,6 +7,7 @@ import {
   replacedAt,
   startedSuccessors,
   verifyLicense,
+  wasInForce,
   type License,
   type Successor,
 } from '@hypersync/entitlement';
@@ -129,7 +130,7 @@ function identityOf({ license: presented, successors }: Verified, tree: Tree, cl
   });
   const ended = line.flatMap((one, index): Ended[] => {
     const next = line[index + 1];
-    if (next !== undefined) return [{ ...rightsOf(one), until: replacedAt(one, next) }];
+    if (next !== undefined) return wasInForce(one, next) ? [{ ...rightsOf(one), until: replacedAt(one, next) }] : [];
     return state === 'expired' ? [{ ...rightsOf(one), until: graceEnd(one) }] : [];
   });
   if (state === 'active' || state === 'grace') return { ...rightsOf(license), ...(ended.length > 0 && { ended }) };

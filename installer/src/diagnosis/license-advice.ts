@@ -1,5 +1,6 @@
 /** @file What to do when a trial has ended, or a license is for a lower tier than the installed one. */
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, shellWord } from '@hypersync/base';
+import { isInContainer, steps } from '@hypersync/base/steps';
 import { signedLicense, verifyLicense, type License, type LicenseKeySet } from '@hypersync/entitlement';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
@@ -36,10 +37,18 @@ export function downgradeAdvice(context: Context, license: License): string {
   const tier = parseTier(license.tier);
   const command = suggest(context, '--tier', tier, ...sourceOptions(context), '--yes');
   const offline = context.settings.offline === null ? ' (with --offline BUNDLE if there is no network)' : '';
-  return `To move to ${tierName(tier)} and remove the mechanisms that it lacks${offline}, run: ${command}`;
+  return changeTierAdvice(context, tier, `and remove the mechanisms that it lacks${offline}, run: ${command}`);
 }
 
 /** Says how to install the tier of a saved license in place of a lower one. */
-export function upgradeAdvice(context: Context, { tier }: License): string {
-  return `To install that tier, run: ${suggest(context, '--tier', tier)}`;
+export function upgradeAdvice(context: Context, license: License): string {
+  const tier = parseTier(license.tier);
+  return changeTierAdvice(context, tier, `and add its mechanisms, run: ${suggest(context, '--tier', tier)}`);
+}
+
+/** Names the step for a cluster, and then the one for this host alone. In a container, the two are the same. */
+function changeTierAdvice({ settings: { license } }: Context, tier: TierId, onThisHost: string): string {
+  if (isInContainer()) return `To move to ${tierName(tier)} ${onThisHost}`;
+  const file = license !== null && 'file' in license ? shellWord(license.file) : undefined;
+  return `To move a cluster to ${tierName(tier)}, ${steps().changeTier(tier, file)}. To move a host without a node ${onThisHost}`;
 }

@@ -5,6 +5,7 @@ import {
   parseLicenseKeys,
   replacedAt,
   startedSuccessors,
+  wasInForce,
   type HeldLicense,
   type License,
   type LicenseAction,
@@ -99,7 +100,10 @@ export async function chooseLicense(
 ): Promise<SessionLicense> {
   const last = line.at(-1) ?? line[0];
   if (line.length === 1) return { held: last, deciding: last.license };
-  const covering = line.filter(({ license }) => tierCovers(parseTier(license.tier), tier));
+  const covering = line.filter(({ license }, index) => {
+    const next = line[index + 1]?.license;
+    return tierCovers(parseTier(license.tier), tier) && (next === undefined || wasInForce(license, next));
+  });
   const newest = covering.at(-1);
   if (newest === undefined) return { held: last, deciding: last.license };
   const held = await lastThatFits(context, covering, tier, action);

@@ -118,7 +118,7 @@ it('keeps the higher tier running after a downgrade, but gives it no later relea
   pass(1);
   await vendor.addPlugin('raft', '1.1.0');
   vendor.publish();
-  const nextStep = expect.stringContaining('--tier basic');
+  const nextStep = expect.stringContaining('run hypersync upgrade --tier basic.');
   expect((await host.json('upgrade')).json.error).toMatchObject({ code: 'HS-1301', hint: nextStep });
   const shown = (await host.json('license', '--refresh')).json;
   checkOutput(shown);
@@ -127,6 +127,15 @@ it('keeps the higher tier running after a downgrade, but gives it no later relea
 
   expect((await host.run('--tier', 'basic', '--yes')).code).toBe(0);
   expect(await savedSerial()).toBe('L-3');
+});
+
+it('grants nothing for a change that was cancelled before its start', async () => {
+  first = await vendor.license('pro', { serial: 'L-later', notBefore: vendor.now + DAY });
+  await replace(first, 'basic');
+  pass(2);
+  const fresh = new Host(vendor);
+  fresh.clock.set(vendor.now);
+  expect((await install(fresh, 'pro', '--replacement')).json.error.code).toBe('HS-1301');
 });
 
 it('does not let a clock that is set back restore a replaced license', async () => {

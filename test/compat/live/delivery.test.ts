@@ -26,6 +26,8 @@ describe(`the programs of ${release.version}`, () => {
     using vendor = (await upgradedDeployment(release)).copy();
     // This puts release lines into the tiers' roles.
     await vendor.publish(CURRENT, 'release', 'require', '2');
+    // This puts successors into the snapshot, and replaces the license that the host presents.
+    await vendor.publish(CURRENT, 'license', 'renew', '--customer', 'Customer');
     using copy = released.copy();
     await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
       copy.install(copy.installer, 'upgrade', '--registry', url),
@@ -46,6 +48,7 @@ describe(`the programs of ${release.version}`, () => {
 
   it('its installer installs and upgrades from offline bundles whose packages were re-signed', async () => {
     using copy = released.copy();
+    await copy.publish(CURRENT, 'license', 'renew', '--customer', 'Customer');
     await copy.publish(CURRENT, 'keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
     await copy.publish(CURRENT, 'bundle', '--tier', 'core', '--valid-for', '365d', '--out', copy.bundle);
     const root = ['--root', join(copy.directory, 'offline host')];

@@ -66,6 +66,11 @@ export function startedSuccessors<T extends Successor>(successors: readonly T[],
   return line.filter(hasStarted);
 }
 
+/** Checks that a license had started when it was replaced. A change that was cancelled ahead of time grants nothing. */
+export function wasInForce(license: License, successor: License): boolean {
+  return license.notBefore < successor.notBefore || license.notBefore <= successor.issuedAt;
+}
+
 /** Returns the time after which a replaced license gets no new release, in ms since the Unix epoch. */
 export function replacedAt(license: License, successor: License): number {
   return Math.min(graceEnd(license), Math.max(successor.notBefore, successor.issuedAt));

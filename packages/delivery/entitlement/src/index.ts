@@ -32,6 +32,7 @@ export {
   openSuccessors,
   replacedAt,
   startedSuccessors,
+  wasInForce,
   type HeldLicense,
   type Successor,
   type SuccessorLookup,

@@ -3,10 +3,12 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 import { fixedClock } from '@hypersync/base';
+import { openSuccessors, parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { openRegistry, type Registry } from '@hypersync/registry-client';
-import { memoryMetadataStore, openTrustedCatalog, verifyArtifact } from '@hypersync/trust';
+import { memoryMetadataStore, openTrustedCatalog, verifyArtifact, type TrustedCatalog } from '@hypersync/trust';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { currentAnchor, publish, publishToNpm } from '../src/index.ts';
+import { licenseToken } from '../src/licenses.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { NOW, vendorThat, type VendorBox } from './test-vendor.ts';
 
@@ -78,14 +80,18 @@ async function unpack(tarball: Uint8Array): Promise<ReadonlyMap<string, Uint8Arr
   return files;
 }
 
-async function installable(registry: Registry): Promise<readonly string[]> {
+function catalogOf(registry: Registry): Promise<TrustedCatalog> {
   const source = { fetch: (path: string, maxBytes: number) => registry.metadata(path, maxBytes) };
-  const catalog = await openTrustedCatalog({
+  return openTrustedCatalog({
     anchor: currentAnchor(vendor.workspace),
     source,
     store: memoryMetadataStore(),
     clock: fixedClock(NOW),
   });
+}
+
+async function installable(registry: Registry): Promise<readonly string[]> {
+  const catalog = await catalogOf(registry);
   const { manifest } = await catalog.tierManifest('core');
   const names: string[] = [];
   for (const entry of [manifest.runtime, ...manifest.plugins]) {
@@ -114,6 +120,18 @@ it('publishes to a standard npm registry, from which a customer verifies the who
     published: [],
     existing: { length: 7 },
   });
+});
+
+it('carries the successors of licenses', async () => {
+  await runSigning(vendor, 'license', 'issue', '--customer', 'Globex', '--tier', 'PRO', '--serial', 'L-1');
+  await runSigning(vendor, 'license', 'renew', 'L-1', '--serial', 'L-2');
+  await publishToNpm(vendor.workspace, { address, token: null, tier: 'core' });
+  const registry = await open();
+  const { licenseKeys, successors } = await catalogOf(registry);
+  const [token, keys] = [licenseToken(vendor.workspace, 'L-1'), parseLicenseKeys(licenseKeys, 'keys')];
+  const held = { token, license: await verifyLicense(token, keys) };
+  expect(await openSuccessors(held, keys, successors.entriesNear)).toMatchObject([{ license: { serial: 'L-2' } }]);
+  await registry.close();
 });
 
 it('publishes the next release to the same registry', async () => {

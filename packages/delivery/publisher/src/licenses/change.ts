@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { openKeyring } from '../keyring.ts';
+import { publishSuccessor } from '../successors/publish.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { checkNodeLimit, issueDraft, randomSerial, trialsEndedBy, wholeSeconds } from './issue.ts';
@@ -41,8 +42,12 @@ interface Schedule {
  * contract already has those terms at that time, it returns the license that has them.
  * @throws HS-1751 if the license is revoked, replaced or ended, or if a later change is pending.
  */
-export function changeLicense(workspace: Workspace, passphrase: Secret, request: LicenseChange): Promise<Renewal> {
-  return withLedger(workspace, async (ledger) => {
+export async function changeLicense(
+  workspace: Workspace,
+  passphrase: Secret,
+  request: LicenseChange,
+): Promise<Renewal> {
+  const change = await withLedger(workspace, async (ledger) => {
     const { of, out } = request;
     const keyring = openKeyring(workspace, passphrase);
     const named =
@@ -75,6 +80,8 @@ export function changeLicense(workspace: Workspace, passphrase: Secret, request:
     const draft = { grant, name: last.name, trial, changes: last.terms.serial, replaces, out };
     return { license: await issueDraft(workspace, keyring, ledger, draft), changed: true };
   });
+  await publishSuccessor(workspace, passphrase, change.license);
+  return change;
 }
 
 function scheduleOf(named: IssuedLicense, own: readonly IssuedLicense[], time: number): Schedule {

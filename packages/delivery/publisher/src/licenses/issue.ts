@@ -6,6 +6,7 @@ import { secretOf, type Secret } from '@hypersync/registry-client';
 import { newestSigner, openKeyring, type Keyring } from '../keyring.ts';
 import { stableNumber } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
+import { publishSuccessor } from '../successors/publish.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import { catalogOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
@@ -72,13 +73,13 @@ type NewLicense = IssuedLicense & { readonly token: Secret };
  * Issues a license, records it in the license ledger and stores its token in the workspace with mode 0600.
  * @throws HS-1308 for invalid terms, HS-1730 if `request.out` already has content, or an error of {@link withLedger}.
  */
-export function issueWorkspaceLicense(
+export async function issueWorkspaceLicense(
   workspace: Workspace,
   passphrase: Secret,
   request: LicenseRequest,
   random: Random = systemRandom,
 ): Promise<NewLicense> {
-  return withLedger(workspace, async (ledger) => {
+  const license = await withLedger(workspace, async (ledger) => {
     const { trial, out, notBefore = workspace.clock.now() } = request;
     const { id, name } = customerForLicense(workspace, ledger.all, request);
     const grant = {
@@ -107,6 +108,8 @@ export function issueWorkspaceLicense(
     }
     return issued;
   });
+  await publishSuccessor(workspace, passphrase, license);
+  return license;
 }
 
 function requestedExpiry({ days, expires }: LicenseRequest, notBefore: number): number {

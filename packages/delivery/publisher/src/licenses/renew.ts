@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { graceEnd, hasEnd } from '@hypersync/entitlement';
 import type { Secret } from '@hypersync/registry-client';
 import { newestSigner, openKeyring, type Keyring } from '../keyring.ts';
+import { publishSuccessor } from '../successors/publish.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { checkedExpiry, issueDraft, randomSerial, wholeSeconds } from './issue.ts';
@@ -66,7 +67,7 @@ export async function renewLicense(
   const { of, days } = request;
   if (days !== undefined && days < 0)
     throw new HyperSyncError(codes.invalidLicenseTerms, 'A renewal cannot shorten a license.');
-  return withLedger(workspace, async (ledger) => {
+  const renewal = await withLedger(workspace, async (ledger) => {
     const keyring = openKeyring(workspace, passphrase);
     const { all } = ledger;
     const job = { workspace, keyring, ledger, request };
@@ -89,6 +90,8 @@ export async function renewLicense(
     await exportToken(workspace, keyring, current, request.out);
     return { license: current, changed: false };
   });
+  await publishSuccessor(workspace, passphrase, renewal.license);
+  return renewal;
 }
 
 /**

@@ -48,6 +48,8 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     expect(await advance()).toMatchObject({ rollouts: [{ action: 'widen', to: 25, failedCustomers: ['Globex'] }] });
     expect((await runSigning(stale, 'fleet', 'advance', '--steps=5')).stderr).toContain(codes.storedTreeConflict);
     await reportFailure('Initech');
+    // Pruning must keep the successor, which `verify` then looks for.
+    expect((await runSigning(vendor, 'license', 'renew', '--customer', 'Initech')).code).toBe(0);
 
     const output = { write: () => {} };
     for (const argv of [['prune', '--keep', '2'], ['verify'], ['backup', '--to', join(vendor.box, 'backup')]]) {
