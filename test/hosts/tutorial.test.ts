@@ -5,6 +5,7 @@ import { printedCommands } from '../harness/printed-commands.ts';
 import type { Host } from './harness/host.ts';
 import { Site } from './harness/site.ts';
 import { REGISTRY, SiteVendor } from './harness/vendor.ts';
+import { CUSTOMER, subscriptionSteps } from './subscription.ts';
 
 const PAGE = 'packages/docs/tutorials/first-hosts.md';
 const ADMIN = { user: 'admin' };
@@ -50,7 +51,9 @@ describe.each([
     hosts = await site.boot(size);
     [first, last] = [hosts[0]!, hosts.at(-1)!];
     await Promise.all(hosts.map((host) => vendor.trustOn(host)));
-    if (tier !== 'core') await first.write('license.jwt', await vendor.license(tier), ADMIN);
+    if (tier === 'core') return;
+    await first.write('license.jwt', await vendor.license(tier, ...CUSTOMER, '--trial', '--valid-for', '45d'), ADMIN);
+    await first.write('/etc/hypersync/updater.env', 'HYPERSYNC_RECALL_INTERVAL=3\n');
   });
   beforeEach(({ skip, onTestFailed }) => {
     skip(hasFailed, 'an earlier step of the tutorial has failed');
@@ -84,6 +87,8 @@ describe.each([
 
   // The later steps are the same for both clusters, and the Byzantine one needs more of its members for each.
   if (!continues) {
+    describe('as a subscription', () => subscriptionSteps(() => ({ site, vendor, hosts })));
+
     const advice = (host: Host, words: string) =>
       host.until(`{ hypersync status 2>&1 || true; } | grep '${words}'`).then((text) => printedCommands(text, words));
 

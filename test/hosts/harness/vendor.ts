@@ -67,7 +67,8 @@ export class SiteVendor implements AsyncDisposable {
   /** Issues a license and returns its text. The flags are those of `hyper-publish license issue`. */
   async license(tier: string, ...flags: readonly string[]): Promise<string> {
     const file = join(mkdtempSync(this.workspace.path('license-')), 'license.jwt');
-    await this.workspace.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file, ...flags);
+    const customer = flags.includes('--customer') ? [] : ['--customer', 'Customer'];
+    await this.workspace.publish('license', 'issue', ...customer, '--tier', tier, '--out', file, ...flags);
     return readFileSync(file, 'utf8');
   }
 

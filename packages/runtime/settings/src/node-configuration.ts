@@ -330,7 +330,7 @@ function checkProtocol(settings: NodeSettings, type: string, { mechanisms, rules
   if (defaults === undefined) {
     const message = `is "${type}"${suggestion(type, [...mechanisms.keys()])}`;
     const fix =
-      'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER.';
+      'Choose one of these, or run hypersync recommend. To get other mechanisms, run hyper-install --tier TIER on a new host, or hypersync upgrade --tier TIER in a running cluster.';
     throw settings.errorAt([...path, 'type'], { message, fix });
   }
   for (const [key, value] of Object.entries(config)) {
