@@ -79,7 +79,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
   const upkeep = new Upkeep(context, recallIntervalMs, now);
   const hasNewInstaller = watchInstaller(context);
   const offer = (selector: Selector): Promise<Offer> => upkeep.pausedFor(() => installation.offer(selector));
-  const link = new NodeLink(updater, offer, store.root, log);
+  const link = new NodeLink({ updater, upkeep, offer, root: store.root, log });
   report.result(
     { schemaVersion: 1, kind: 'updater', root: store.root, ...node },
     `This is the updater of the node in ${node.dataDir}, for the installation in ${store.root}.`,
@@ -90,7 +90,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
     await takeStep(context, updater);
     link.sendState();
     const isUpgrading = updater.status?.isEnded === false;
-    if (isUpgrading) await upkeep.stop();
+    if (isUpgrading) await upkeep.stop().then(() => upkeep.makeDue());
     else if (!upkeep.isPaused && hasNewInstaller()) break;
     else upkeep.startDue();
     await delay(isUpgrading ? BUSY_STEP_MS : IDLE_STEP_MS);
@@ -137,12 +137,19 @@ function runRestartCommand({ environment: { env, cwd } }: Context, command: stri
   });
 }
 
-type MakeOffer = (selector: Selector) => Promise<Offer>;
+interface LinkDeps {
+  readonly updater: Updater;
+  readonly upkeep: Upkeep;
+  readonly offer: (selector: Selector) => Promise<Offer>;
+  readonly root: string;
+  readonly log: (message: string) => void;
+}
 
 /** The updater's end of the node's socket. */
 class NodeLink {
   readonly #updater: Updater;
-  readonly #makeOffer: MakeOffer;
+  readonly #upkeep: Upkeep;
+  readonly #makeOffer: LinkDeps['offer'];
   readonly #root: string;
   readonly #log: (message: string) => void;
   /** Set once the other end has shown that it is a node. Nothing is written before that. */
@@ -152,9 +159,10 @@ class NodeLink {
   #sent = '';
   #offers = Promise.resolve();
 
-  constructor(updater: Updater, makeOffer: MakeOffer, root: string, log: (message: string) => void) {
+  constructor({ updater, upkeep, offer, root, log }: LinkDeps) {
     this.#updater = updater;
-    this.#makeOffer = makeOffer;
+    this.#upkeep = upkeep;
+    this.#makeOffer = offer;
     this.#root = root;
     this.#log = log;
   }
@@ -174,7 +182,8 @@ class NodeLink {
   }
 
   sendState(): void {
-    const state: UpdaterState = { type: 'updater', job: this.#updater.status };
+    const successor = this.#mismatch === null ? (this.#upkeep.pendingSuccessor ?? undefined) : undefined;
+    const state: UpdaterState = { type: 'updater', job: this.#updater.status, successor };
     const line = `${JSON.stringify(state)}\n`;
     if (this.#socket === null || line === this.#sent) return;
     this.#sent = line;
@@ -207,6 +216,7 @@ class NodeLink {
       if (this.#socket === null) this.#greet(state);
       this.#socket = socket;
       this.#updater.receive(state);
+      if (this.#mismatch === null) this.#upkeep.wantLicense(state.license);
       return this.sendState();
     }
     const request = shape.decode(line, isOfferRequest);

@@ -61,5 +61,5 @@ export function withLicenseToSave(context: Context, origin: Origin): Origin {
   if (license === null || installed === null || present === null) return origin;
   const isKept =
     !tierCovers(parseTier(license.tier), installed) && !licenseKeys.revokedSerials.includes(present.serial);
-  return isKept ? { ...origin, token: null } : origin;
+  return isKept ? { ...origin, savesToken: false } : origin;
 }

@@ -3,7 +3,7 @@
  * crash has left behind.
  */
 import { errorFrom } from '@hypersync/base';
-import type { HeldLicense } from '@hypersync/entitlement';
+import type { NodeState } from '@hypersync/base/updater';
 import type { Context } from '../context.ts';
 import {
   adoptLicense,
@@ -49,6 +49,10 @@ class Chore {
     this.#running = { stop, ended: this.#runOnce(stop.signal).finally(() => (this.#running = null)) };
   }
 
+  makeDue(): void {
+    this.#dueAt = -Infinity;
+  }
+
   /** Asks the present run to end, and waits for that. A run that was cut short is due again at once. */
   async stop(): Promise<void> {
     this.#running?.stop.abort();
@@ -75,6 +79,8 @@ class Chore {
 /** Runs the updater's periodic work while no upgrade is in progress. */
 export class Upkeep {
   readonly #chores: readonly Chore[];
+  readonly #saving: Chore;
+  #wanted: NodeState['license'];
   #pauses = 0;
   #pending: Pending | null = null;
   readonly #context: Context;
@@ -102,7 +108,24 @@ export class Upkeep {
       warn: warning('fetch recalls'),
       now,
     });
-    this.#chores = recallIntervalMs === 0 ? [units] : [units, recalls];
+    this.#saving = new Chore({
+      run: () => this.#saveWanted(),
+      intervalMs: 0,
+      warn: warning("save the cluster's license"),
+      now,
+    });
+    this.#chores = [units, this.#saving, ...(recallIntervalMs === 0 ? [] : [recalls])];
+  }
+
+  /** Receives the license that the node wants saved, or undefined if the installation has the cluster's. */
+  wantLicense(license: NodeState['license']): void {
+    if (license?.token !== this.#wanted?.token) this.#saving.makeDue();
+    this.#wanted = license;
+  }
+
+  /** Makes all work due, as after an upgrade, with which a successor for another tier may have become usable. */
+  makeDue(): void {
+    for (const chore of this.#chores) chore.makeDue();
   }
 
   /** The token of the saved license's started successor, if the installed tier or a node cannot run with it. */
@@ -153,6 +176,14 @@ export class Upkeep {
     }
   }
 
+  async #saveWanted(): Promise<void> {
+    const [context, wanted] = [this.#context, this.#wanted];
+    // Queueing behind a command would take the lock from the operator's next one.
+    if (wanted === undefined || context.store.isLocked() || upgradingUpdater(context) !== null) return;
+    await saveAndReport(context, wanted, "The cluster's license is saved.");
+    if (this.#wanted === wanted) this.#wanted = undefined;
+  }
+
   async #adoptSuccessor(): Promise<void> {
     const context = this.#context;
     if (context.store.readLicense() === null || upgradingUpdater(context) !== null) return;
@@ -164,7 +195,10 @@ export class Upkeep {
     }
     const [saved, ...successors] = line;
     const { usable, refused } = await judgeLicenses(context, successors, known);
-    if (usable !== null) await adopt(context, saved, usable);
+    if (usable !== null) {
+      const note = `${describeReplacement(saved.license, usable.license)} It is saved.`;
+      await saveAndReport(context, { token: usable.token, replaces: saved.license.serial }, note);
+    }
     const kept = usable ?? saved;
     const before = this.#pending;
     this.#pending = refused && { saved: kept.token, token: refused.token };
@@ -180,11 +214,15 @@ interface Pending {
   readonly token: string;
 }
 
-async function adopt(context: Context, saved: HeldLicense, { token, license }: HeldLicense): Promise<void> {
+async function saveAndReport(
+  context: Context,
+  { token, replaces }: NonNullable<NodeState['license']>,
+  note: string,
+): Promise<void> {
   // The vendor learns which license a host runs from the report, if the operator has opted in.
   const finishWatch = hasConsentFile(context) ? watchCommand(context, false) : null;
-  if ((await adoptLicense(context, token, { replaces: saved.license.serial })) !== 'saved') return;
-  context.report.progress({ event: 'note', message: `${describeReplacement(saved.license, license)} It is saved.` });
+  if ((await adoptLicense(context, token, { replaces })) !== 'saved') return;
+  context.report.progress({ event: 'note', message: note });
   await finishWatch?.(null, null);
 }
 
