@@ -29,6 +29,7 @@ export function addBackups(addGroup: AddGroup): void {
     .option('--keep <count>', 'number of backups that this member keeps (at first: 7)')
     .option('--passphrase-file <file>', 'passphrase with which each run saves the data keys of personal data')
     .option('--keys-to <folder>', 'folder for the data keys (at first: the destination, if that is a folder)')
+    .option('--dry-run', 'show the new settings, without storing them or trying the destination')
     .option('--unchecked', 'store the settings without trying the destination or preparing its folder');
   withBucket(schedule)
     .option('--config <file>', CONFIG)

@@ -78,7 +78,7 @@ function addMembers(add: Add): void {
     action('remove', '<name...>', 'remove members').addHelpText('after', examples('hypersync members remove c')),
   ];
   for (const command of changes)
-    asChange(
+    asSetting(
       command.option(
         '--allow-weaker',
         'accept a loss of data, such as the writes that only permanently lost members had',
@@ -106,7 +106,7 @@ function addMigrate(add: Add): void {
       .option('--to <mechanism>', 'target mechanism (required)')
       .option('--protocol-config <json>', 'settings of the mechanism to change; null returns one to its default');
   viaApi(withTarget('plan', 'show whether a migration is possible and what it loses, without changing anything'));
-  asChange(
+  asSetting(
     withTarget('start', 'migrate, and wait until the new mechanism runs').option(
       '--allow-weaker',
       'accept the losses that migrate plan lists',
@@ -140,7 +140,7 @@ function addFeatureVersion(add: Add): void {
   viaApi(
     action('show', "show the feature version and the mechanism's format, and whether they can be raised"),
   ).addHelpText('after', examples('hypersync feature-version show'));
-  asChange(
+  asSetting(
     action('raise', "raise the feature version and the mechanism's format after upgrading every member")
       .option('--yes', 'confirm the raise, which cannot be undone')
       .option('--allow-weaker', 'accept that gossip drops the events that a read no longer returns'),
@@ -152,7 +152,7 @@ function addQuota(add: Add): void {
     (await online()).showQuota(context, flags),
   );
   viaApi(show).addHelpText('after', examples('hypersync quota show'));
-  asChange(
+  asSetting(
     add<QuotaFlags>(
       'set [size]',
       'set the quota to a size such as 4GiB, or change another limit',
@@ -167,6 +167,11 @@ function addQuota(add: Add): void {
 /** Adds the flags of a change that several members of a Byzantine cluster must authorize. */
 export function asChange(command: Command): Command {
   return viaApi(command.option('--partial', PARTIAL));
+}
+
+/** Adds the flags of a change to what the cluster runs or how it is set up, which has a dry run. */
+export function asSetting(command: Command): Command {
+  return asChange(command.option('--dry-run', 'check the change, and do not make it'));
 }
 
 /** Adds `--api` and the credential flags, for administrative commands. These use the audited REST API. */

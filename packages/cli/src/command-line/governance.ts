@@ -5,7 +5,7 @@ import type { EpochsFlags } from '../commands/governance/epochs.ts';
 import type { ExportFlags, VerifyFlags } from '../commands/governance/proofs.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
-import { asChange, viaApi } from './cluster.ts';
+import { asSetting, viaApi } from './cluster.ts';
 
 const queries = () => import('../commands/governance/queries.ts');
 const changes = () => import('../commands/governance/changes.ts');
@@ -39,23 +39,23 @@ export function addGovernance(addGroup: AddGroup): void {
     .option('--minimum-stake <amount>', 'stake that every member must hold (at first: 1000)')
     .option('--slash-percent <percent>', 'share of its stake that a convicted member loses (at first: 50)')
     .option('--epoch-length <duration>', 'time after which the weights are recomputed (at first: 1h)');
-  withExample(asChange(enable), 'enable --epoch-length 10m');
+  withExample(asSetting(enable), 'enable --epoch-length 10m');
   const stake = add<AuthorizerFlags>(
     'stake <node> <amount>',
     'set the stake of a node, by registering, depositing or withdrawing',
     async (context, flags, [node, amount]) => (await changes()).stake(context, flags, node!, amount!),
   );
-  withExample(asChange(stake), 'stake n1 5000');
+  withExample(asSetting(stake), 'stake n1 5000');
   const advance = add<AuthorizerFlags>(
     'advance',
     'end the epoch to recompute the weights now',
     async (context, flags) => (await changes()).advance(context, flags),
   );
-  withExample(asChange(advance), 'advance');
+  withExample(asSetting(advance), 'advance');
   const disable = add<DisableFlags>('disable', 'return to the configured weights', async (context, flags) =>
     (await changes()).disable(context, flags),
   ).option('--yes', 'confirm that the stakes, their history and the reputations are discarded');
-  withExample(asChange(disable), 'disable --yes');
+  withExample(asSetting(disable), 'disable --yes');
   addProofCommands(add);
 }
 

@@ -1,8 +1,8 @@
 import { examples } from '@hypersync/base/command-line';
-import type { LicenseFlags } from '../commands/license.ts';
+import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
-import { asChange, viaApi } from './cluster.ts';
+import { asSetting, viaApi } from './cluster.ts';
 
 const online = () => import('../commands/online.ts');
 
@@ -14,11 +14,11 @@ export function addLicense(addGroup: AddGroup): void {
       (await online()).showLicense(context, flags),
     ),
   ).addHelpText('after', examples('hypersync license show'));
-  asChange(
-    add<LicenseFlags>(
+  asSetting(
+    add<AuthorizerFlags>(
       'set <file>',
       'give a license to all members, including those that are down or join later',
       async (context, flags, [file]) => (await online()).setLicense(context, flags, file!),
-    ).option('--dry-run', 'check the license, and change nothing'),
+    ),
   ).addHelpText('after', examples('hypersync license set renewed.jwt'));
 }

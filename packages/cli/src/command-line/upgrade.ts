@@ -4,7 +4,7 @@ import type { AutoFlags } from '../commands/unattended/policy.ts';
 import type { AbortFlags, UpgradeFlags } from '../commands/upgrade/index.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { Add, AddGroup } from './add.ts';
-import { asChange, viaApi } from './cluster.ts';
+import { asChange, asSetting, viaApi } from './cluster.ts';
 
 const online = () => import('../commands/online.ts');
 
@@ -34,12 +34,11 @@ export function addUpgrade(addGroup: AddGroup): void {
     (await online()).upgrade(context, flags),
   );
   withTarget(start)
-    .option('--dry-run', 'show the plan, and change nothing')
     .option('--yes', 'start without asking for confirmation')
     .option(...DOWNTIME)
     .option(...SOAK)
     .option('--step-timeout <duration>', 'how long a step may take before the upgrade stops (default: 5m)');
-  asChange(start).addHelpText('after', START);
+  asSetting(start).addHelpText('after', START);
   viaApi(
     add<NodeFlags>('status', 'show the latest upgrade and the release of each member', async (context, flags) =>
       (await online()).upgradeStatus(context, flags),
@@ -78,7 +77,7 @@ function addUnattended(add: Add): void {
     ).addHelpText('after', examples(`hypersync upgrade auto ${example}`));
   const onRecall = new Option('--on-recall <when>', 'when to replace a recalled version (default: window)');
   viaApi(action('show', 'show the policy and the next window'));
-  asChange(
+  asSetting(
     action(
       'enable',
       'follow a channel within a maintenance window',
@@ -93,5 +92,5 @@ function addUnattended(add: Add): void {
       .option(...DOWNTIME)
       .option(...SOAK),
   );
-  asChange(action('disable', 'stop upgrading unattended'));
+  asSetting(action('disable', 'stop upgrading unattended'));
 }

@@ -3,7 +3,7 @@ import { codes, ERRORS, HyperSyncError } from '@hypersync/base';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
-import { changeEpoch } from '../remote/epoch-change.ts';
+import { changeEpoch, reportDryRun } from '../remote/epoch-change.ts';
 import { describeJoining } from '../remote/join-progress.ts';
 import type { Remote } from '../remote/remote.ts';
 import { plain, quotedList } from '../report.ts';
@@ -50,15 +50,9 @@ export async function migrateTo(
 ): Promise<number> {
   const { report } = context;
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
-  const {
-    epoch,
-    mechanism,
-    effect,
-    savedTo,
-    unready = [],
-  } = await changeEpoch(context, flags, change, 'startMigration', {
-    body: target,
-  });
+  const migrated = await changeEpoch(context, flags, change, 'startMigration', { body: target });
+  if (flags.dryRun === true) return reportDryRun(context, migrated);
+  const { epoch, mechanism, effect, savedTo, unready = [] } = migrated;
   const outcome = change.words[0] === 'members' ? 'The members are changed' : 'The migration is complete';
   const summary = effect === 'unchanged' ? 'The cluster already matches the target' : outcome;
   const saved = savedTo === undefined ? '' : `\nThe node has saved the dropped and changed data in ${plain(savedTo)}.`;

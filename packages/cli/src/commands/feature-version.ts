@@ -4,7 +4,7 @@ import { FEATURE_VERSION } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
-import { changeEpoch } from '../remote/epoch-change.ts';
+import { changeEpoch, reportDryRun } from '../remote/epoch-change.ts';
 import { plain } from '../report.ts';
 
 export interface FeatureVersionFlags extends AuthorizerFlags {
@@ -63,7 +63,7 @@ export async function featureVersion(
     throw new HyperSyncError(codes.migrationNotPossible, `The ${what} cannot be raised: ${readiness.reason}.`, {
       hint: `${remedyFor(readiness)} Nothing has changed.`,
     });
-  if (flags.yes !== true)
+  if (flags.yes !== true && flags.dryRun !== true)
     throw new HyperSyncError(
       codes.confirmationRequired,
       `Every member is ready for ${raise.subject}. ${raise.consequence} Nothing has changed yet.`,
@@ -71,9 +71,10 @@ export async function featureVersion(
     );
   const { allowWeaker } = flags;
   const change = { words: ['feature-version', 'raise'], flags: { yes: true, allowWeaker } };
-  await changeEpoch(context, flags, change, 'startMigration', {
+  const migrated = await changeEpoch(context, flags, change, 'startMigration', {
     body: { ...raise.target, fromEpoch: epoch, allowWeaker },
   });
+  if (flags.dryRun === true) return reportDryRun(context, migrated);
   return print({ ...READY, changed: true }, `The cluster is now at ${raise.subject}.`);
 }
 

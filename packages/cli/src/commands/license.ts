@@ -10,10 +10,6 @@ import type { Remote } from '../remote/remote.ts';
 import { plain, quotedList, table } from '../report.ts';
 import { licenseLines } from './status/licenses.ts';
 
-export interface LicenseFlags extends AuthorizerFlags {
-  readonly dryRun?: boolean;
-}
-
 const POLL_MS = 250;
 /** The members that are up take a license within seconds. An updater may first have to wait for a command to end. */
 const MAX_POLLS = 120;
@@ -31,7 +27,7 @@ export async function showLicense(context: Context, flags: NodeFlags): Promise<n
 }
 
 /** Gives the cluster a license, and waits until the members that are up use it. */
-export async function setLicense(context: Context, flags: LicenseFlags, file: string): Promise<number> {
+export async function setLicense(context: Context, flags: AuthorizerFlags, file: string): Promise<number> {
   const body = { license: readLicenseFile(context, file), dryRun: flags.dryRun === true };
   const { status, license, changed } = await giveLicense(context, flags, file, body);
   const name = `license ${license.serial}`;

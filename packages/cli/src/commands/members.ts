@@ -41,7 +41,7 @@ export async function members(
     remote = remoteOf(context, flags);
   } catch (thrown) {
     if (action !== 'remove' || errorFrom(thrown).code !== codes.notFounded) throw thrown;
-    return (await import('./hosts/founders.ts')).removeFounders(context, named);
+    return (await import('./hosts/founders.ts')).removeFounders(context, named, flags.dryRun === true);
   }
   const present = await remote.call('listMembers');
   if (action === 'list') return printMembers(context, present);
@@ -72,6 +72,7 @@ export async function members(
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = removes.length > 0 && (await hasPersonalData(remote));
   const exitCode = await migrateTo(context, flags, change, target);
+  if (flags.dryRun === true) return exitCode;
   for (const { id } of added) await warnIfUnlisted(context, remote, id);
   for (const who of leavesKeys ? removes : [])
     context.report.note(
@@ -115,6 +116,7 @@ async function updateAddresses(
   const addresses = Object.fromEntries(moved.map(({ id, address }) => [id, address]));
   const change = { words: ['members', 'update', ...named], flags: { allowWeaker: flags.allowWeaker } };
   const exitCode = await migrateTo(context, flags, change, { mechanism, addresses, fromEpoch: present.epoch });
+  if (flags.dryRun === true) return exitCode;
   for (const { id, address } of moved)
     context.report.note(
       `If node "${id}" does not listen at ${address} yet, change bind_address and its own entry in peers in its configuration, and restart it. The other members' files need no change.`,

@@ -4,7 +4,7 @@ import { STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
-import { changeEpoch } from '../remote/epoch-change.ts';
+import { changeEpoch, reportDryRun } from '../remote/epoch-change.ts';
 import { usageText } from '../state-text.ts';
 
 export interface QuotaFlags extends AuthorizerFlags {
@@ -27,14 +27,16 @@ export async function setQuota(context: Context, flags: QuotaFlags, size?: strin
   requireStore(cluster);
   const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
   const change = { words: ['quota', 'set', ...(size === undefined ? [] : [size])], flags: given };
-  await changeEpoch(context, flags, change, 'startMigration', {
+  const migrated = await changeEpoch(context, flags, change, 'startMigration', {
     body: { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store },
   });
-  return showQuota(context, flags);
+  return flags.dryRun === true
+    ? reportDryRun(context, migrated)
+    : showQuota(context, flags, migrated.effect !== 'unchanged');
 }
 
 /** Shows the size of the state and the limits of the store. */
-export async function showQuota(context: Context, flags: QuotaFlags): Promise<number> {
+export async function showQuota(context: Context, flags: QuotaFlags, changed = false): Promise<number> {
   const { report } = context;
   const remote = remoteOf(context, flags);
   const [{ state = null, mechanism }, inUse] = await Promise.all([
@@ -59,7 +61,7 @@ export async function showQuota(context: Context, flags: QuotaFlags): Promise<nu
       ? []
       : [`A request may have ${formatSize(store.requestBytes)}, and a transaction ${store.txnOperations} operations.`]),
   ];
-  report.result({ schemaVersion: 1, kind: 'quota', ...facts }, lines.join('\n'));
+  report.result({ schemaVersion: 1, kind: 'quota', changed, ...facts }, lines.join('\n'));
   return 0;
 }
 

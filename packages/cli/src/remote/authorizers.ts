@@ -17,6 +17,8 @@ import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 export interface AuthorizerFlags extends NodeFlags {
   /** Whether the operator sends the same request to the other members separately. */
   readonly partial?: boolean;
+  /** Whether the command only checks the change. */
+  readonly dryRun?: boolean;
 }
 
 /** A command that changes the cluster, without the flags that select nodes and credentials. */

@@ -7,7 +7,13 @@ import { JoinMonitor } from './join-progress.ts';
 /** The operations that end the current epoch. */
 type EpochOperation = 'startMigration' | 'changeGovernance' | 'changeSecuritySettings' | 'changeUnattendedUpgrades';
 
-/** Ends the epoch while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
+/** The sentence with which a dry run ends. */
+export const DRY_RUN = 'This was a dry run. Nothing has changed.';
+
+/**
+ * Ends the epoch while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. With
+ * `--dry-run`, one node only checks the change.
+ */
 export async function changeEpoch<Id extends EpochOperation>(
   context: Context,
   flags: AuthorizerFlags,
@@ -16,6 +22,10 @@ export async function changeEpoch<Id extends EpochOperation>(
   ...request: CallArguments<Id>
 ): Promise<Results[Id]> {
   const remotes = await authorizersOf(context, flags, change);
+  if (flags.dryRun === true) {
+    const [{ body }] = request as CallArguments<EpochOperation>;
+    return remotes[0]!.call(id, ...([{ body: { ...body, dryRun: true } }] as CallArguments<Id>));
+  }
   context.report.note('Checking the members that can be reached, then switching to the next epoch.');
   using monitor =
     change.addsMembers === true ? new JoinMonitor(remotes[0]!, (text) => context.report.note(text)) : null;
@@ -31,6 +41,14 @@ export async function changeEpoch<Id extends EpochOperation>(
       await Promise.allSettled(remotes.map((remote) => remote.call('cancelMigration')));
     throw thrown;
   }
+}
+
+/** Prints the result of a change that a dry run has checked, and returns the exit code. */
+export function reportDryRun({ report }: Context, { epoch, mechanism, effect }: Migrated): number {
+  const changed = effect !== 'unchanged';
+  const outcome = changed ? `The cluster would start epoch ${epoch} of ${mechanism}.` : 'There is nothing to change.';
+  report.result({ schemaVersion: 1, kind: 'migrated', changed, epoch, mechanism, effect }, `${outcome} ${DRY_RUN}`);
+  return 0;
 }
 
 /** The epoch that a change ends may have convicted a member that was asked. The others' answer then counts. */

@@ -19,6 +19,31 @@ it('has no feature version to raise, and changes the quota', () =>
     expect(await a.cli('status')).toMatchObject({ running: { featureVersion: 6, state: { bytes: 70_019 } } });
   }));
 
+it('reports in a dry run what each change of a setting then does, and changes nothing by it', () =>
+  inServedCluster({ mechanisms: ['raft', 'paxos'], nodes: ['n1', 'n2', 'n3', 'n4'] }, async ({ members: [a] }) => {
+    const changes = [
+      ['quota set 1GiB', true],
+      ['quota set 1GiB', false],
+      ['migrate start --to paxos', true],
+      ['migrate start --to paxos', false],
+      ['members remove n4', true],
+      ['upgrade auto enable --channel stable --window daily\t02:00\t3h', true],
+      ['upgrade auto disable', true],
+      ['upgrade auto disable', false],
+      ['feature-version raise --yes', false],
+    ] as const;
+    for (const [line, changed] of changes) {
+      const { number } = a.node.epoch;
+      expect(await a.cli(`${line} --dry-run`), line).toMatchObject({ changed });
+      expect(a.node.epoch.number, line).toBe(number);
+      expect(await a.cli(line), line).toMatchObject({ changed });
+      expect(a.node.epoch.number, line).toBe(number + Number(changed));
+      await a.cli('status --wait 30');
+    }
+    await a.cli(`propose big ${'x'.repeat(70_000)}`);
+    expect((await a.run('quota 64KiB --dry-run')).stderr).toMatch(/HS-2053[^]*exceeds the new quota/);
+  }));
+
 it('restores a value above 1 MiB and a TTL above ten years', () =>
   inServedCluster(ALONE, async (cluster) => {
     const [a] = cluster.members;

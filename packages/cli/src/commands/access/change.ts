@@ -5,7 +5,7 @@ import { confirm } from '../../confirm.ts';
 import type { Context } from '../../context.ts';
 import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
-import { changeEpoch } from '../../remote/epoch-change.ts';
+import { changeEpoch, DRY_RUN } from '../../remote/epoch-change.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { differenceLines } from './settings-text.ts';
 
@@ -64,7 +64,7 @@ export async function changeSettings(
   const difference = differenceLines(before, after);
   const finish = (effect: string, text: string, { epoch, revision }: Partial<SecurityChanged> = {}): number => {
     const position = { epoch: epoch ?? null, revision: revision ?? null };
-    const result = { effect, ...position, difference, warnings, settings: after };
+    const result = { changed: effect !== 'unchanged', effect, ...position, difference, warnings, settings: after };
     report.result({ schemaVersion: 1, kind: 'access-change', ...result }, text);
     return 0;
   };
@@ -73,7 +73,7 @@ export async function changeSettings(
     return finish('unchanged', 'The cluster already has these settings.');
   const adoption = "From now on the cluster decides the security settings, and the members' files no longer do.";
   const preview = [...difference, ...(source === 'files' ? [adoption] : [])].join('\n');
-  if (flags.dryRun === true) return finish('planned', `${preview}\nThis was a dry run. Nothing has changed.`);
+  if (flags.dryRun === true) return finish('planned', `${preview}\n${DRY_RUN}`);
   const asks = flags.yes !== true && environment.isInteractive?.() === true;
   if (asks && !(await confirm(environment, `${preview}\nApply this on all members?`)))
     throw new HyperSyncError(codes.confirmationRequired, 'The change was not confirmed. Nothing has changed.');

@@ -1,10 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { lstatSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { readUnitCommand } from '@hypersync/base/node-service';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import type { Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
+import { DRY_RUN } from '../../remote/epoch-change.ts';
 import { plain } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
 import { hasIssuer } from '../hosts/host-issuer.ts';
@@ -25,39 +27,51 @@ import { intervalText } from './status-text.ts';
 
 export interface ScheduleFlags extends NodeFlags, ChangeFlags {
   readonly unchecked?: boolean;
+  readonly dryRun?: boolean;
 }
 
 const DEPOSIT_MS = 10_000;
+
+/** Drops the fields that are undefined, as the file does. */
+const stored = (settings: BackupSettings): unknown => JSON.parse(JSON.stringify(settings));
 
 /** Shows this member's backup settings, after changing those that the flags name. */
 export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
   const paths = requireBackupPaths(context, flags);
   const { to, every, keep, endpoint, region, credentials, passphraseFile, keysTo } = flags;
-  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials ?? passphraseFile ?? keysTo) !== undefined) {
-    await change(context, flags, paths);
-    deposit(context, paths);
-  }
+  const before = readSettings(paths);
+  const isAsked = (to ?? every ?? keep ?? endpoint ?? region ?? credentials ?? passphraseFile ?? keysTo) !== undefined;
+  const settings = isAsked ? await (flags.dryRun === true ? preview : change)(context, flags, paths) : before;
+  if (isAsked && flags.dryRun !== true) deposit(context, paths);
 
-  const settings = readSettings(paths);
   const { target } = settings;
   context.report.result(
     {
       schemaVersion: 1,
       kind: 'backup-schedule',
+      changed: !isDeepStrictEqual(stored(settings), stored(before)),
       destination: target.location,
       endpoint: target.kind === 'bucket' ? target.endpoint : null,
       intervalSeconds: settings.intervalSeconds,
       keep: settings.keep,
     },
-    plain(settingsText(settings)),
+    plain(`${settingsText(settings)}${flags.dryRun === true ? ` ${DRY_RUN}` : ''}`),
   );
   const advice = settings.intervalSeconds === null ? null : timerAdvice(paths);
   if (advice !== null) context.report.note(plain(advice));
   return 0;
 }
 
+/** Makes the checks of a change that write nothing. */
+async function preview(context: Context, flags: ScheduleFlags, paths: BackupPaths): Promise<BackupSettings> {
+  const settings = await changeSettings(context, flags, readSettings(paths));
+  if (paths.instance !== null) requireWritable(settings.target);
+  await checkKeySettings(context, { ...flags, unchecked: true }, settings, paths);
+  return settings;
+}
+
 /** Without `--unchecked`, nothing changes unless a new destination can be written. */
-async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths): Promise<void> {
+async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths): Promise<BackupSettings> {
   using _ = await lockHome(context, paths);
   const present = readSettings(paths);
   const settings = await changeSettings(context, flags, present);
@@ -78,6 +92,7 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
   await writeStatus(paths, settings.intervalSeconds === null ? { ...status, failure: null } : status);
   if (target.location !== present.target.location)
     context.report.note(plain(`Any backups in ${present.target.location} stay there until you delete them.`));
+  return settings;
 }
 
 /** Has the renewal service give the issuer the new schedule, which a replacement of this host takes over. */

@@ -5,7 +5,7 @@ import { GOVERNANCE_RANGES, MAX_STAKE } from '@hypersync/host';
 import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { integerFlag, type Context } from '../../context.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
-import { changeEpoch } from '../../remote/epoch-change.ts';
+import { changeEpoch, reportDryRun } from '../../remote/epoch-change.ts';
 import { contactOf } from '../../remote/member-apis.ts';
 import { status } from './queries.ts';
 
@@ -56,7 +56,7 @@ export function advance(context: Context, flags: AuthorizerFlags): Promise<numbe
 
 /** Disables governance, which discards the stake ledger. */
 export function disable(context: Context, flags: DisableFlags): Promise<number> {
-  if (flags.yes !== true)
+  if (flags.yes !== true && flags.dryRun !== true)
     throw new HyperSyncError(
       codes.confirmationRequired,
       'Disabling governance discards the stakes, their history and the reputations. Nothing has changed yet.',
@@ -73,6 +73,10 @@ async function change(
   wanted: Omit<GovernanceChange, 'fromEpoch'>,
 ): Promise<number> {
   const { epoch } = await remoteOf(context, flags).call('getGovernance');
-  await changeEpoch(context, flags, command, 'changeGovernance', { body: { ...wanted, fromEpoch: epoch } });
-  return status(context, flags);
+  const migrated = await changeEpoch(context, flags, command, 'changeGovernance', {
+    body: { ...wanted, fromEpoch: epoch },
+  });
+  return flags.dryRun === true
+    ? reportDryRun(context, migrated)
+    : status(context, flags, migrated.effect !== 'unchanged');
 }

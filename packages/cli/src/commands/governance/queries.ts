@@ -4,9 +4,9 @@ import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, quotedList, table } from '../../report.ts';
 
 /** Prints the stakes, the voting weights, the threat level and any forks. */
-export async function status(context: Context, flags: NodeFlags): Promise<number> {
+export async function status(context: Context, flags: NodeFlags, changed = false): Promise<number> {
   const report = await remoteOf(context, flags).call('getGovernance');
-  context.report.result({ schemaVersion: 1, kind: 'governance', ...report }, plain(statusText(report)));
+  context.report.result({ schemaVersion: 1, kind: 'governance', changed, ...report }, plain(statusText(report)));
   return 0;
 }
 

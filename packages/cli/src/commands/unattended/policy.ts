@@ -6,7 +6,7 @@ import { UPGRADE_POLICY_RULES as RULES } from '@hypersync/host';
 import { secondsFlag, usageError, type Context } from '../../context.ts';
 import type { AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remoteOf, remotesOf } from '../../remote/endpoints.ts';
-import { changeEpoch } from '../../remote/epoch-change.ts';
+import { changeEpoch, reportDryRun } from '../../remote/epoch-change.ts';
 import { mentionsCode } from '../../remote/problem-text.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { plain } from '../../report.ts';
@@ -38,12 +38,15 @@ export async function auto(context: Context, flags: AutoFlags, action: 'show' | 
   const cluster = await remote.call('getCluster');
   if (policy !== null) await checkChannel(context, remote, policy.channel);
   const change = { words: ['upgrade', 'auto', action], flags: settings };
-  await changeEpoch(context, flags, change, 'changeUnattendedUpgrades', { body: { fromEpoch: cluster.epoch, policy } });
-  return show(context, await settledReport(context, remote));
+  const migrated = await changeEpoch(context, flags, change, 'changeUnattendedUpgrades', {
+    body: { fromEpoch: cluster.epoch, policy },
+  });
+  if (flags.dryRun === true) return reportDryRun(context, migrated);
+  return show(context, await settledReport(context, remote), migrated.effect !== 'unchanged');
 }
 
-function show({ report }: Context, found: UnattendedUpgrades): number {
-  report.result({ schemaVersion: 1, kind: 'upgrade-auto', ...found }, describe(found).join('\n'));
+function show({ report }: Context, found: UnattendedUpgrades, changed = false): number {
+  report.result({ schemaVersion: 1, kind: 'upgrade-auto', changed, ...found }, describe(found).join('\n'));
   return 0;
 }
 

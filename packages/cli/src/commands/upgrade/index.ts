@@ -26,7 +26,6 @@ import { UpgradeWatcher, type FollowedStatus, type Sighting } from './watcher.ts
 export interface UpgradeFlags extends MigrationFlags, Pick<UpgradeTarget, 'release' | 'channel' | 'tier'> {
   /** The path of a license file. */
   readonly license?: string;
-  readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly allowDowntime?: boolean;
   readonly soak?: string;

@@ -10,7 +10,11 @@ import {
 } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 
-type ChangeBody = NonNullable<GovernanceChange> & { readonly fromEpoch: number; readonly enabled?: boolean };
+type ChangeBody = NonNullable<GovernanceChange> & {
+  readonly fromEpoch: number;
+  readonly enabled?: boolean;
+  readonly dryRun?: boolean;
+};
 
 export const getGovernance: Handler = async (_call, { node }) => governanceReportOf(node());
 
@@ -42,7 +46,7 @@ export const getEpochs: Handler = async ({ parameters }, { node }) => {
 
 export const changeGovernance: Handler = async ({ body, caller }, context) => {
   const node = context.node();
-  const { fromEpoch, enabled, ...change } = body as ChangeBody;
+  const { fromEpoch, dryRun, enabled, ...change } = body as ChangeBody;
   const { number, mechanism, governance } = node.epoch;
   if (enabled === false && Object.keys(change).length > 0)
     throw new HyperSyncError(codes.invalidRequest, 'A request that disables governance cannot change anything else.');
@@ -50,6 +54,6 @@ export const changeGovernance: Handler = async ({ body, caller }, context) => {
   if (governance === undefined && enabled === undefined)
     throw new HyperSyncError(codes.governanceUnavailable, 'Governance is not enabled. Nothing has changed.');
   const target = { mechanism, governance: enabled === false ? null : change };
-  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, target, { fromEpoch });
-  return { epoch: to.number, mechanism, effect: 'migrated' };
+  const { to } = await migrateFor({ by: caller.name, audit: context.audit }, node, target, { fromEpoch, dryRun });
+  return { epoch: to.number, mechanism, effect: dryRun === true ? 'planned' : 'migrated' };
 };

@@ -32,6 +32,7 @@ interface TargetBody {
   readonly credentials?: Epoch['credentials'];
   readonly fromEpoch?: number;
   readonly allowWeaker?: boolean;
+  readonly dryRun?: boolean;
 }
 
 /**
@@ -103,7 +104,7 @@ export const planMigration: Handler = async ({ body, guard }, { node }) => {
 
 export const startMigration: Handler = async ({ body, caller, guard }, context) => {
   const node = context.node();
-  const { fromEpoch, allowWeaker = false, ...wanted } = body as TargetBody;
+  const { fromEpoch, allowWeaker = false, dryRun, ...wanted } = body as TargetBody;
   if (wanted.credentials !== undefined) guard.require([{ action: 'access:admin' }]);
   const target = targetOf(node, wanted);
   const { number } = node.epoch;
@@ -111,13 +112,13 @@ export const startMigration: Handler = async ({ body, caller, guard }, context) 
   if (matchesTarget(node, target) && hasOwners(node, target) && hasKeys(node, target))
     return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
-  const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
+  const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch, dryRun });
   // A member with a problem must have been unreachable, because any other problem would have prevented the migration.
   const unchecked = plan.to.members.map(({ id }) => id).filter((id) => (plan.members[id] ?? '') !== '');
   return {
     epoch: plan.to.number,
     mechanism: plan.to.mechanism,
-    effect: 'migrated',
+    effect: dryRun === true ? 'planned' : 'migrated',
     savedTo: plan.savedTo,
     unready: plan.unready,
     ...(unchecked.length > 0 && { unchecked }),

@@ -5,6 +5,7 @@ import type { Handler } from '../call.ts';
 
 interface ChangeBody {
   readonly fromEpoch?: number;
+  readonly dryRun?: boolean;
   readonly policy: UpgradePolicy | null;
 }
 
@@ -12,7 +13,7 @@ export const getUnattendedUpgrades: Handler = (_call, { node, clock }) => report
 
 export const changeUnattendedUpgrades: Handler = async ({ body, caller }, context) => {
   const node = context.node();
-  const { fromEpoch, policy } = body as ChangeBody;
+  const { fromEpoch, dryRun, policy } = body as ChangeBody;
   const { number, mechanism, unattended = null } = node.epoch;
   // Cloning gives both the same prototypes, which depend on the parser that produced them.
   if (isDeepStrictEqual(structuredClone(policy), structuredClone(unattended)))
@@ -21,7 +22,7 @@ export const changeUnattendedUpgrades: Handler = async ({ body, caller }, contex
     { by: caller.name, audit: context.audit },
     node,
     { mechanism, unattended: policy },
-    { fromEpoch },
+    { fromEpoch, dryRun },
   );
-  return { epoch: to.number, mechanism, effect: 'migrated' };
+  return { epoch: to.number, mechanism, effect: dryRun === true ? 'planned' : 'migrated' };
 };

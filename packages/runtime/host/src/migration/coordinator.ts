@@ -368,7 +368,8 @@ export class Migration {
         throw lostToRivalError(this.#epoch, member.genesis.epoch.number + 1);
       }
       try {
-        this.#requireApproval(plan, allowWeaker);
+        requireApproval(plan, allowWeaker);
+        this.#requireNotCancelled();
         if (!hasFetched && (await this.#awaitJoiners(plan, base, deadline))) {
           hasFetched = true;
           // The preflight checks are out of date.
@@ -460,18 +461,6 @@ export class Migration {
     // An embedded member is asked, and its answer may take longer than the time that is left.
     await Promise.race([Promise.all(members.map(follow)), notifier.until(isOver, until - performance.now())]);
     return [...unready];
-  }
-
-  #requireApproval(plan: MigrationPlan, allowWeaker: boolean): void {
-    if (plan.problem !== null)
-      throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
-    if (plan.move.kind === 'consent' && !allowWeaker) {
-      const [from, to] = [plan.from.mechanism, plan.to.mechanism];
-      const change = from === to ? 'This change' : `Migrating from "${from}" to "${to}"`;
-      const what = `${change} loses: ${plan.move.losses.join('; ')}.`;
-      throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
-    }
-    this.#requireNotCancelled();
   }
 
   #requireNotCancelled(): void {
@@ -571,4 +560,16 @@ function outgrownError({ number, mechanism }: Epoch, requested: Epoch): HyperSyn
     `The change was not applied, because the state grew too large for "${requested.mechanism}" after it was checked. The cluster is in epoch ${number} with mechanism "${mechanism}".`,
     { hint: 'Run hypersync migrate plan to see what does not fit.' },
   );
+}
+
+/** Throws unless a plan is possible, and the operator has accepted its losses. */
+export function requireApproval(plan: MigrationPlan, allowWeaker: boolean): void {
+  if (plan.problem !== null)
+    throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
+  if (plan.move.kind === 'consent' && !allowWeaker) {
+    const [from, to] = [plan.from.mechanism, plan.to.mechanism];
+    const change = from === to ? 'This change' : `Migrating from "${from}" to "${to}"`;
+    const what = `${change} loses: ${plan.move.losses.join('; ')}.`;
+    throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
+  }
 }

@@ -1,12 +1,17 @@
 import { errorFrom } from '@hypersync/base';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { securityDigest } from '../epoch/security-settings.ts';
-import type { MigrationOptions, MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
+import {
+  requireApproval,
+  type MigrationOptions,
+  type MigrationPlan,
+  type MigrationTarget,
+} from '../migration/coordinator.ts';
 import type { Node } from '../node/node.ts';
 
 /**
  * Calls {@link Migration.start} on behalf of an administrator. The request is durable in the audit log before the
- * migration starts, and the result is logged afterwards.
+ * migration starts, and the result is logged afterwards. A dry run makes the same checks, and changes and logs nothing.
  *
  * @throws HS-2027 if the audit log cannot be written. If the request could not be logged, the migration does not start.
  * @throws The errors of `Migration.start`.
@@ -15,8 +20,14 @@ export async function migrateFor(
   { by, audit }: { readonly by: string; readonly audit: AuditLog | null },
   node: Node,
   target: MigrationTarget,
-  options: MigrationOptions = {},
+  { dryRun = false, ...options }: MigrationOptions & { readonly dryRun?: boolean | undefined } = {},
 ): Promise<MigrationPlan> {
+  if (dryRun) {
+    if (!node.isInOldEpoch) node.upgrades?.requireIdle();
+    const planned = await node.migration.plan(target);
+    requireApproval(planned, options.allowWeaker === true);
+    return planned;
+  }
   const { mechanism: from, number } = node.epoch;
   const members = target.members === undefined ? {} : { members: target.members.map(({ id }) => id) };
   const governance = target.governance === undefined ? {} : { governance: JSON.stringify(target.governance) };

@@ -334,11 +334,13 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         description:
           'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
       },
+      dryRun: flag('Checks the change, and does not make it.'),
       allowWeaker: flag(
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
     [
+      'dryRun',
       'config',
       'members',
       'replaces',
@@ -399,7 +401,10 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     {
       epoch: count('Epoch number.'),
       mechanism: text('Mechanism ID.'),
-      effect: choice(['migrated', 'unchanged'], '`unchanged` means that the cluster already matched the target.'),
+      effect: choice(
+        ['migrated', 'unchanged', 'planned'],
+        '`unchanged` means that the cluster already matched the target. A dry run has `planned` instead of `migrated`, and names the epoch that would begin.',
+      ),
       savedTo: text('The backup on this node of the data that the migration dropped or changed, if there was any.'),
       unchecked: list(
         text('Member ID.'),

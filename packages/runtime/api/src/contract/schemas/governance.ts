@@ -140,6 +140,7 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
         description:
           'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
       },
+      dryRun: flag('Checks the change, and does not make it.'),
       enabled: flag('Enables governance, or disables it and discards its ledger.'),
       ...SETTINGS,
       stakes: {
@@ -147,6 +148,6 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
         maxProperties: 256,
       },
     },
-    ['enabled', 'stakes', ...Object.keys(SETTINGS)],
+    ['dryRun', 'enabled', 'stakes', ...Object.keys(SETTINGS)],
   ),
 };

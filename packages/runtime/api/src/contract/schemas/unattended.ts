@@ -42,9 +42,10 @@ export const UNATTENDED_SCHEMAS: Readonly<Record<string, Schema>> = {
         description:
           'The epoch on which the request is based. It is rejected if anything but scheduled epochs has changed the cluster since.',
       },
+      dryRun: flag('Checks the change, and does not make it.'),
       policy: refOrNull('UpgradePolicy', 'It replaces the current policy. Null turns unattended upgrades off.'),
     },
-    ['fromEpoch'],
+    ['fromEpoch', 'dryRun'],
   ),
   UnattendedUpgrades: object('Unattended upgrades, as seen by this node.', {
     policy: refOrNull('UpgradePolicy', 'Null while they are off.'),
