@@ -87,7 +87,7 @@ function print({ report }: Context, status: LicenseStatus, changed: boolean, hea
   return 0;
 }
 
-function termsText({ customer, tier, nodes, expires }: LicenseSummary): string {
+function termsText({ name, tier, nodes, expires }: LicenseSummary): string {
   const limit = nodes === 0 ? '' : `, ${nodes} nodes`;
-  return `${customer}, ${tierName(tier as TierId)}${limit}, ${expires === null ? 'no end' : `until ${expires.slice(0, 10)}`}`;
+  return `${name}, ${tierName(tier as TierId)}${limit}, ${expires === null ? 'no end' : `until ${expires.slice(0, 10)}`}`;
 }

@@ -4,7 +4,9 @@ import type { NodeId } from '@hypersync/interface';
 /** The terms of the license that a member uses. */
 export interface LicenseSummary {
   readonly serial: string;
+  /** The customer's ID and name. */
   readonly customer: string;
+  readonly name: string;
   readonly tier: string;
   /** The node limit, or 0 for that of the tier. */
   readonly nodes: number;

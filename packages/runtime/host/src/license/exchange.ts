@@ -1,7 +1,7 @@
 /** @file What the members tell each other and their operator about their licenses. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { shape, type NodeState, type UpdaterState } from '@hypersync/base/updater';
-import { expiryOf, type License } from '@hypersync/entitlement';
+import { expiryOf, licensee, type License } from '@hypersync/entitlement';
 import type { NodeId } from '@hypersync/interface';
 import type { FollowedLicense } from '../plugins/follow-license.ts';
 import { licenseWarning, type LicenseWarning } from '../plugins/license-warning.ts';
@@ -27,7 +27,14 @@ const { count, flag, nullable, optional, record, text } = shape;
 
 export const isHolding = record<Holding>({
   license: nullable(
-    record<LicenseSummary>({ serial: text, customer: text, tier: text, nodes: count, expires: nullable(text) }),
+    record<LicenseSummary>({
+      serial: text,
+      customer: text,
+      name: text,
+      tier: text,
+      nodes: count,
+      expires: nullable(text),
+    }),
   ),
   isSaving: flag,
   problem: nullable(text),
@@ -130,16 +137,17 @@ export class LicenseExchange implements Licenses {
   }
 }
 
-function summaryOf({ serial, customer, tier, nodes, expires }: License): LicenseSummary {
-  return { serial, customer, tier, nodes, expires: expiryOf({ expires }) };
+function summaryOf(license: License): LicenseSummary {
+  const { serial, customer, tier, nodes } = license;
+  return { serial, customer, name: licensee(license), tier, nodes, expires: expiryOf(license) };
 }
 
 function noticesOf(member: NodeId, { license: warning, holding }: LicenseReport, differ: boolean): LicenseNotice[] {
   const notices: LicenseNotice[] = warning ? [{ member, state: warning.state, message: warning.message }] : [];
   if (holding?.successor) notices.push({ member, state: 'replaced', message: holding.successor });
   if (differ && holding?.license) {
-    const { serial, customer } = holding.license;
-    const message = `The license is ${serial} of ${customer}. ${holding.problem ?? ''}`.trim();
+    const { serial, name } = holding.license;
+    const message = `The license is ${serial} of ${name}. ${holding.problem ?? ''}`.trim();
     notices.push({ member, state: 'differs', message });
   }
   return notices;

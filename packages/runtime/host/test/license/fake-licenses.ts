@@ -1,6 +1,6 @@
 import type { Licenses, LicenseStatus, MemberLicense } from '../../src/license/api.ts';
 
-const summaryOf = (serial: string) => ({ serial, customer: 'Acme', tier: 'pro', nodes: 0, expires: null });
+const summaryOf = (serial: string) => ({ serial, customer: 'C-1', name: 'Acme', tier: 'pro', nodes: 0, expires: null });
 
 /** Licenses whose tokens are their serial numbers. Every member that is reachable and has no problem takes one. */
 export class FakeLicenses implements Licenses {

@@ -14,6 +14,7 @@ export const LICENSE_SCHEMAS: Readonly<Record<string, Schema>> = {
   LicenseSummary: object('The terms of a license.', {
     serial: text('Serial number.'),
     customer: text('ID of the customer.'),
+    name: text('Name of the customer.'),
     tier: text('ID of the highest tier that it covers.'),
     nodes: count('Node limit, or 0 for that of the tier.'),
     expires: orNull(moment('End of the license; null if it has none.')),
