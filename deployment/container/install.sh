@@ -11,6 +11,8 @@
 set -eu
 release=${HYPERSYNC_RELEASE:-}
 channel=${HYPERSYNC_CHANNEL:-}
+# The installer reads these too, but this script decides what each of its commands asks for.
+unset HYPERSYNC_RELEASE HYPERSYNC_CHANNEL
 # Lines of "generation:combination:release:tier". The last line for a combination counts.
 known=$HYPERSYNC_ROOT/container-revisions
 # The combination that is active. An updater may have changed its generation since.

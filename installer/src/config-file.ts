@@ -36,6 +36,11 @@ export function readConfig(path: string, allowed: readonly string[]): ReadonlyMa
     const value = settingText(entry);
     if (value === null)
       throw new HyperSyncError(codes.invalidConfiguration, `${path}: "${key}" must be a string or a number.`);
+    // YAML reads the name 2027.10 as the number 2027.1, which may name another release.
+    if (key === 'release' && typeof entry === 'number' && !Number.isInteger(entry))
+      throw new HyperSyncError(codes.invalidConfiguration, `${path}: the name of the release needs quotes.`, {
+        hint: 'Write it as in release: "2027.10". Without quotes, YAML reads it as a number.',
+      });
     settings.set(key, { value, source: `${path}: ${key}`, base });
   }
   return settings;

@@ -104,6 +104,8 @@ export interface InstallerEnvironment {
   readonly programDirectory?: string;
   /** Checks whether a file may be executed, which is false on a `noexec` mount. */
   readonly canExecute?: (path: string) => boolean;
+  /** Throws the system's error if this user may not change a directory. A dry run needs it, because it writes none. */
+  readonly checkWritable?: (folder: string) => void;
   /** Asks a Node.js binary for its version, such as `26.0.0`. Returns null if it gives none. */
   readonly versionOfNode?: (path: string) => string | null;
   /** Resolves the links in a path. It returns a path that cannot be resolved unchanged. */

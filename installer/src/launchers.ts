@@ -30,29 +30,34 @@ export function expectedLauncher(context: Context): Launcher {
 
 /**
  * Restores the directories, lock files and launchers of an existing installation if any of them is damaged or out of
- * date. A failure is only a warning, because the user may have read-only access.
+ * date. A failure is only a warning, because the user may have read-only access. Returns whether it did.
  * @param node `running` switches the launchers to this process's Node.js even if their own still exists. They also
  * switch if their own is too old, because the copy of this installer could not start on it.
  */
-export async function repairInstallation(context: Context, node: 'recorded' | 'running' = 'recorded'): Promise<void> {
+export async function repairInstallation(
+  context: Context,
+  node: 'recorded' | 'running' = 'recorded',
+): Promise<boolean> {
   const { store, report } = context;
   try {
-    if (!store.isInstallation()) return;
+    if (!store.isInstallation()) return false;
     const wanted =
       node === 'recorded' && !hasOldNode(context)
         ? expectedLauncher(context)
         : runningLauncher(context, activeManifest(context)?.runtime.entry ?? null);
-    if (store.outdatedFiles(wanted).length === 0) return;
+    if (store.outdatedFiles(wanted).length === 0) return false;
     const launcher = (await isOwnVendor(context)) ? wanted : { ...wanted, installer: null };
     const outdated = store.outdatedFiles(launcher);
-    if (outdated.length === 0) return;
+    if (outdated.length === 0) return false;
     await store.write('repair', (session) => session.keepLauncher(launcher));
     report.progress({ event: 'note', message: `Updated ${outdated.join(', ')}.` });
+    return true;
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
     // The command that holds the lock has done the same repairs.
-    if (code === codes.installationLocked) return;
+    if (code === codes.installationLocked) return false;
     report.progress({ event: 'warning', message: `could not update the launchers in ${store.root}: ${message}` });
+    return false;
   }
 }
 

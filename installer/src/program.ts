@@ -7,6 +7,7 @@ import {
   abandonNodes,
   allowDowntime,
   allowWeakerEvidence,
+  dryRun,
   withCommonFlags,
   withConsentFlags,
   selfTestTimeout,
@@ -41,7 +42,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     const { verbose, yes: _yes, ...rest } = options;
     const flags: Record<string, string> = {};
     for (const [name, value] of Object.entries(rest)) if (typeof value === 'string') flags[name] = value;
-    for (const name of ['allowDowntime', 'allowWeakerEvidence', 'replacement'])
+    for (const name of ['allowDowntime', 'allowWeakerEvidence', 'replacement', 'dryRun'])
       if (options[name] === true) flags[name] = 'true';
     found = { request, flags, verbose: verbose === true };
   });
@@ -153,6 +154,7 @@ function addRemoving(program: Command, choose: Choose): void {
   )
     .addOption(abandonNodes())
     .addOption(allowDowntime())
+    .addOption(dryRun())
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .option('--yes', 'consent to going back across a required release')
     .addHelpText('after', examples('hyper-install rollback', 'hyper-install rollback --to 3'))
@@ -160,6 +162,7 @@ function addRemoving(program: Command, choose: Choose): void {
       choose({ command: 'rollback', to: text(to), yes: yes === true }, options),
     );
   withCommonFlags(withTimeoutFlags(program.command('prune').description('remove old generations and unused packages')))
+    .addOption(dryRun())
     .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
     .addHelpText('after', examples('hyper-install prune --keep 1'))
     .action(({ keep, ...options }: Options) => choose({ command: 'gc', keep: text(keep) ?? '2' }, options));
@@ -167,6 +170,7 @@ function addRemoving(program: Command, choose: Choose): void {
     program.command('uninstall').description('remove the installation, but no configuration backups or node data'),
   )
     .addOption(wait())
+    .addOption(dryRun())
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', examples('hyper-install uninstall --yes'))
     .action((options: Options) => choose({ command: 'uninstall', yes: options['yes'] === true }, options));
@@ -188,6 +192,7 @@ function addReading(program: Command, choose: Choose): void {
     program.command('validate').description('verify the installation, then run the self-test of every plugin'),
   )
     .addOption(selfTestTimeout())
+    .addOption(dryRun())
     .addHelpText('after', examples('hyper-install validate --self-test-timeout 5m'))
     .action((options: Options) => choose({ command: 'validate' }, options));
   withCommonFlags(program.command('generations').description('list the installed generations and mark the active one'))

@@ -66,6 +66,12 @@ export function createReporter(
   };
 }
 
+/** Returns a reporter for a command that has already changed something besides what its result describes. */
+export function withChanged(report: Reporter): Reporter {
+  const marked = (value: Result): Result => ('changed' in value ? { ...value, changed: true } : value);
+  return { ...report, result: (value, text) => report.result(marked(value), text) };
+}
+
 function errorText(error: HyperSyncError, style: Style, verbose: boolean): string {
   const { title, message, hint } = error.toJSON();
   const lines = [

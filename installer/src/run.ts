@@ -1,15 +1,17 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { adaptInstallerAdvice } from '@hypersync/base/steps';
 import { openStore, readError } from '@hypersync/store';
+import { withSettings } from './command-line/releases.ts';
 import type { Context } from './context.ts';
+import { withRememberedSource } from './desired/source.ts';
 import type { InstallerEnvironment } from './environment.ts';
 import { repairInstallation } from './launchers.ts';
 import { readCommandLine, type CommandLine, type Request } from './program.ts';
 import { withRepairHint } from './diagnosis/repair-hint.ts';
-import { createReporter } from './report.ts';
+import { createReporter, withChanged } from './report.ts';
 import { hasConsentFile } from './reports/consent-file.ts';
 import type { FinishWatch } from './reports/watch.ts';
-import { hasServices } from './services/record.ts';
+import { hasServices, hasUnitsOf } from './services/record.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 import { completeCommands } from './suggest.ts';
 
@@ -74,13 +76,15 @@ async function watchForReport(request: Request, context: Context): Promise<Finis
   return (await import('./reports/watch.ts')).watchCommand(context, command === 'rollback');
 }
 
-async function runInInstallation(request: InstallationRequest, context: Context): Promise<number> {
+async function runInInstallation(request: InstallationRequest, given: Context): Promise<number> {
+  let context = given;
   if (SWITCHING.has(request.command) && context.environment.fs.stat(`${context.store.root}/updaters`) !== null)
     (await import('./updater/journal.ts')).refuseDuringUpgrade(context);
-  if (REPAIRING.has(request.command)) await repairInstallation(context);
+  if (REPAIRING.has(request.command) && ((await repairInstallation(context)) || hasOldUnits(context)))
+    context = { ...context, report: withChanged(context.report) };
   let hasSucceeded = false;
   try {
-    const exitCode = await dispatch(request, context);
+    const exitCode = await dispatch(withWantedRelease(request, context), context);
     hasSucceeded = exitCode === 0;
     return exitCode;
   } catch (thrown) {
@@ -93,6 +97,13 @@ async function runInInstallation(request: InstallationRequest, context: Context)
       await followActiveGeneration(context, hasSucceeded && SWITCHING.has(request.command));
     }
   }
+}
+
+/** Whether the command will end by correcting the host's units. */
+function hasOldUnits(context: Context): boolean {
+  if (!context.environment.machine.isAdministrator || !hasServices(context)) return false;
+  const { current } = context.store.state();
+  return current !== null && !hasUnitsOf(context, current);
 }
 
 /** Returns the generation that the operator has named on the command line, if any. */
@@ -134,9 +145,14 @@ function formOf({ env }: InstallerEnvironment, { flags }: CommandLine): OutputFo
   return word === 'json' || word === 'ndjson' ? word : 'text';
 }
 
-async function contextOf(environment: InstallerEnvironment, { flags, verbose }: CommandLine): Promise<Context> {
-  const settings = await resolveSettings(environment, flags);
-  const report = createReporter(environment, settings.output, verbose);
+async function contextOf(real: InstallerEnvironment, { request, flags, verbose }: CommandLine): Promise<Context> {
+  const name = request.command === 'deferred' ? request.name : request.command;
+  const usesBundle = name !== 'bundle' && name !== 'reports';
+  const settings = withRememberedSource(real, await resolveSettings(real, flags), { usesBundle });
+  const dry = settings.isDryRun === true ? await import('./desired/dry-run.ts') : null;
+  const environment = dry?.withoutEffects(real) ?? real;
+  const plain = createReporter(environment, settings.output, verbose);
+  const report = dry?.markedAsDryRun(plain) ?? plain;
   const { fs, clock, locks } = environment;
   const store = openStore({
     root: settings.root,
@@ -148,6 +164,12 @@ async function contextOf(environment: InstallerEnvironment, { flags, verbose }: 
     },
   });
   return { environment, settings, report, store };
+}
+
+/** Gives a command that selects a release the one of the settings. A saved plan has its own. */
+function withWantedRelease(request: InstallationRequest, { settings }: Context): InstallationRequest {
+  if (!('wanted' in request) || (request.command === 'apply' && request.file !== null)) return request;
+  return { ...request, wanted: withSettings(request.wanted, settings) };
 }
 
 async function dispatch(request: InstallationRequest, context: Context): Promise<number> {

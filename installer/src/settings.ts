@@ -5,19 +5,34 @@ import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
 
-/** The resolved settings. Flags override environment variables, which override the file. Paths are absolute. */
-export interface Settings {
-  readonly root: string;
-  readonly tier: string | null;
+/** Where releases come from. */
+export interface Source {
   /** The registry URL, or null for the one in the trust anchor. The anchor itself is not configurable (attack L01). */
   readonly registry: string | null;
   readonly registryKind: 'auto' | 'hypersync' | 'npm';
   /** An offline bundle to use instead of the registry, with no network access. */
   readonly offline: string | null;
-  /** The license as a file, or by value with the name of the flag or variable that held it. */
-  readonly license: { readonly file: string } | { readonly text: string; readonly source: string } | null;
   readonly tokenFile: string | null;
   readonly ca: string | null;
+}
+
+/** The resolved settings. Flags override environment variables, which override the file. Paths are absolute. */
+export interface Settings extends Source {
+  readonly root: string;
+  readonly tier: string | null;
+  /** The name or number of a release. Without a channel, the host stays on it. */
+  readonly release: string | null;
+  readonly channel: string | null;
+  /** The source without what the installation remembers. */
+  readonly named: Source;
+  /** The license as a file, or by value with the name of the flag or variable that held it. */
+  readonly license: { readonly file: string } | { readonly text: string; readonly source: string } | null;
+  /** A place outside the installation to which the given bundle is copied, and where later commands look for it. */
+  readonly bundleHome?: string;
+  /** How many generations stay besides the active one when an installation or upgrade prunes. */
+  readonly keepGenerations: number;
+  /** Whether the command's changes are kept in memory. It is only a flag. */
+  readonly isDryRun?: boolean;
   readonly output: OutputForm;
   readonly waitMs: number;
   readonly selfTestTimeoutMs: number;
@@ -56,6 +71,9 @@ interface Key {
 const KEYS = {
   root: { flag: 'root', variable: 'HYPERSYNC_ROOT', file: 'root' },
   tier: { flag: 'tier', variable: 'HYPERSYNC_TIER', file: 'tier' },
+  release: { flag: 'release', variable: 'HYPERSYNC_RELEASE', file: 'release' },
+  channel: { flag: 'channel', variable: 'HYPERSYNC_CHANNEL', file: 'channel' },
+  keepGenerations: { flag: 'keepGenerations', variable: 'HYPERSYNC_KEEP_GENERATIONS', file: 'keep_generations' },
   registry: { flag: 'registry', variable: 'HYPERSYNC_REGISTRY', file: 'registry' },
   registryKind: { flag: 'registryKind', variable: 'HYPERSYNC_REGISTRY_KIND', file: 'registry_kind' },
   offline: { flag: 'offline', variable: 'HYPERSYNC_OFFLINE', file: 'offline' },
@@ -81,45 +99,66 @@ const PATH_FLAGS: ReadonlySet<string> = new Set(['root', 'config', 'offline', 'l
 const SELF_TEST_MS = 120_000;
 const MAX_DURATION_MS = 12 * 86_400_000;
 const MAX_RETRIES = 100;
+const KEPT_GENERATIONS = { usual: 3, max: 9999 } as const;
+
+/** The settings that a setting of higher precedence replaces, because both answer the same question. */
+const REPLACED_BY: Readonly<Partial<Record<Name, Name>>> = {
+  release: 'channel',
+  channel: 'release',
+  offline: 'registry',
+};
 
 /** Combines the flags, the environment and the configuration file, in that order of precedence. */
 export async function resolveSettings(environment: InstallerEnvironment, flags: RawSettings): Promise<Settings> {
   const { env, cwd, machine } = environment;
   const file = await readConfigFile(environment, flags['config']);
+  const fromFlag = ({ flag }: Key): Found | undefined =>
+    flags[flag] === undefined ? undefined : { value: flags[flag], source: `--${kebab(flag)}`, base: cwd };
+  const fromVariable = ({ variable }: Key): Found | undefined =>
+    env[variable] ? { value: env[variable], source: variable, base: cwd } : undefined;
   const find = (name: Name): Found | null => {
-    const key: Key = KEYS[name];
-    const flag = flags[key.flag];
-    if (flag !== undefined) return { value: flag, source: `--${kebab(key.flag)}`, base: cwd };
-    const variable = env[key.variable];
-    if (variable !== undefined && variable !== '') return { value: variable, source: key.variable, base: cwd };
-    return file?.get(key.file) ?? null;
+    const rival = REPLACED_BY[name];
+    for (const from of [fromFlag, fromVariable, (key: Key) => file?.get(key.file)]) {
+      const found = from(KEYS[name]);
+      if (found !== undefined) return found;
+      if (rival !== undefined && from(KEYS[rival]) !== undefined) break;
+    }
+    return null;
   };
   const text = (name: Name): string | null => find(name)?.value ?? null;
   const path = (name: Name): string | null => {
     const found = find(name);
     return found === null ? null : absolute(found.value, found.base, machine.home);
   };
+  const named: Source = {
+    registry: text('registry'),
+    registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),
+    offline: path('offline'),
+    tokenFile: path('tokenFile'),
+    ca: path('ca'),
+  };
   return {
     root: normalizePath(path('root') ?? defaultRoot(environment)),
     given: givenSettings(environment, flags),
     tier: text('tier'),
+    release: text('release'),
+    channel: text('channel'),
+    keepGenerations: countOf(find('keepGenerations'), KEPT_GENERATIONS.max) ?? KEPT_GENERATIONS.usual,
+    ...(flags['dryRun'] !== undefined && { isDryRun: true }),
     ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
     ...(flags['allowDowntime'] !== undefined && { allowDowntime: true }),
     ...((flags['replacement'] ?? env['HYPERSYNC_REPLACEMENT']) === 'true' && { isReplacement: true }),
     ...(flags['abandonNodes'] !== undefined && { abandonedNodes: flags['abandonNodes'].split(',') }),
-    registry: text('registry'),
-    registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),
-    offline: path('offline'),
+    ...named,
+    named,
     license: licenseOf(find('license'), machine.home),
-    tokenFile: path('tokenFile'),
-    ca: path('ca'),
     output: oneOf(find('output'), ['text', 'json', 'ndjson'], 'text'),
     waitMs: durationMs(find('wait'), 0),
     selfTestTimeoutMs: durationMs(find('selfTestTimeout'), SELF_TEST_MS),
     network: {
       connectTimeoutMs: timeLimitMs(find('connectTimeout')),
       idleTimeoutMs: timeLimitMs(find('timeout')),
-      retries: retryCount(find('retries')),
+      retries: countOf(find('retries'), MAX_RETRIES),
     },
   };
 }
@@ -213,13 +252,10 @@ function timeLimitMs(found: Found | null): number | null {
   throw invalidSetting(found, 'must be more than 0 seconds');
 }
 
-function retryCount(found: Found | null): number | null {
+function countOf(found: Found | null, max: number): number | null {
   if (found === null) return null;
-  if (/^\d{1,3}$/.test(found.value) && Number(found.value) <= MAX_RETRIES) return Number(found.value);
-  throw invalidSetting(
-    found,
-    `is ${JSON.stringify(found.value.slice(0, 40))}, not a whole number from 0 to ${MAX_RETRIES}`,
-  );
+  if (/^\d+$/.test(found.value) && Number(found.value) <= max) return Number(found.value);
+  throw invalidSetting(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a whole number from 0 to ${max}`);
 }
 
 function invalidSetting({ source }: Found, what: string): HyperSyncError {

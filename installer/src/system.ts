@@ -48,6 +48,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       bringsNode: ['../node', '../../bin/nodejs'].some((path) => process.execPath === join(import.meta.dirname, path)),
       programDirectory: import.meta.dirname,
       canExecute,
+      checkWritable: (folder) => accessSync(folder, constants.W_OK),
       versionOfNode,
       realPath,
       interrupted: interrupted.signal,

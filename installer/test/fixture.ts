@@ -9,6 +9,7 @@ import { openStore } from '@hypersync/store';
 import { fakeRegistry, MemoryDisk, memoryLockFiles, type FakeVendor } from '@hypersync/testkit';
 import { runtimeFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
 import type { Context } from '../src/context.ts';
+import { withRememberedSource } from '../src/desired/source.ts';
 import { createReporter } from '../src/report.ts';
 import { resolveSettings } from '../src/settings.ts';
 
@@ -126,7 +127,7 @@ export async function contextOf(host: Host, errors: string[] = []): Promise<Cont
   const environment = host.environment([], [], errors);
   const { fs, clock, locks } = environment;
   const store = openStore({ root: ROOT, fs, clock, ...(locks && { locks }) });
-  const settings = await resolveSettings(environment, {});
+  const settings = withRememberedSource(environment, await resolveSettings(environment, {}), { usesBundle: true });
   return { environment, settings, report: createReporter(environment, 'text'), store };
 }
 

@@ -80,7 +80,7 @@ describe('a Node.js that has moved', () => {
     use({ nodePath: nodeAt('new') });
     expect((await host.run('prune')).stderr).toBe('');
     expect(script('hypersync')).toContain('old');
-    expect((await host.json('upgrade')).json.changed).toBe(false);
+    expect((await host.json('upgrade')).json).toMatchObject({ changed: true, generation: 1 });
     expect(script('hypersync')).toContain(`node='${host.box}/new'`);
   });
 

@@ -49,6 +49,6 @@ it('an installation can move to a lower tier during the grace period', async () 
   for (const role of ['timestamp', 'snapshot', 'targets'] as const) vendor.repository.lifetimes[role] = 400;
   vendor.publish();
   host.clock.set(vendor.now + 12 * DAY);
-  expect((await host.run('--tier', 'basic', '--yes')).code).toBe(0);
+  expect((await host.run('--tier', 'basic', '--channel', 'stable', '--yes')).code).toBe(0);
   expect((await host.run('--tier', 'pro')).code).toBe(77);
 });

@@ -150,7 +150,7 @@ it('reports a change of license, and keeps a failure with the tier in which it o
   await host.run('license', writeSecret(renewed));
   expect(host.sent.at(-1)?.token).toBe(renewed);
 
-  await host.run('--tier', 'core', '--yes');
+  await host.run('--tier', 'core', '--channel', 'stable', '--yes');
   expect(host.outcomes.slice(3)).toEqual(['2>2 rolled-back null', '1>2 installed null']);
   expect(host.last.packages['@outcome-tier/3']).toBe('0.0.0-pro');
   expect(host.last.packages['@outcome-tier/4']).toBeUndefined();

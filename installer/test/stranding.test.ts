@@ -194,7 +194,9 @@ it.each([[['license']], [['upgrade', '--yes', '--license']]])(
 it('refuses a tier for fewer nodes than a cluster has', async () => {
   const host = await licensedHost(4);
   host.vendor.publish({ manifest: (manifest, tier) => (tier === 'core' ? { ...manifest, maxNodes: 3 } : manifest) });
-  expect((await host.run('--tier', 'core', '--yes')).stderr).toMatch(/HS-1652.*4 members, but the limit would be 3/s);
+  expect((await host.run('--tier', 'core', '--channel', 'stable', '--yes')).stderr).toMatch(
+    /HS-1652.*4 members, but the limit would be 3/s,
+  );
   expect(host.current).toBe('generations/1');
 });
 

@@ -25,9 +25,9 @@ function put(path: string): string {
 
 it('removes everything, and succeeds when it is repeated', async () => {
   const host = await installed();
-  expect((await host.json('uninstall', '--yes')).json).toMatchObject({ removed: true, kept: [] });
+  expect((await host.json('uninstall', '--yes')).json).toMatchObject({ changed: true, kept: [] });
   expect(existsSync(host.root)).toBe(false);
-  expect(await host.json('uninstall')).toMatchObject({ code: 0, json: { removed: false } });
+  expect(await host.json('uninstall')).toMatchObject({ code: 0, json: { changed: false } });
 });
 
 it('keeps and lists what it did not create', async () => {

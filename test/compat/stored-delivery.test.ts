@@ -56,7 +56,7 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
   it('the current installer accepts the offline bundle with the license', async () => {
     using host = new Scratch();
     const flags = ['--tier', TIER, '--license', released.license, '--offline', released.bundle, '--root', host.path];
-    expect(await released.shell.output(upgraded.installer, 'plan', ...flags)).toMatchObject({ pending: true });
+    expect(await released.shell.output(upgraded.installer, 'plan', ...flags)).toMatchObject({ changed: true });
     if (!isSampled(release, 'oldest')) return;
     expect(await released.shell.output(upgraded.installer, ...flags)).toMatchObject({ selfTest: { ok: true } });
     expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.hostBuilds()));

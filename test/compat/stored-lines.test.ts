@@ -30,7 +30,7 @@ describe.for(RELEASES.filter(isSince040))('the release lines and license records
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
       const plan = (...flags: string[]) => copy.install(current.installer, 'plan', '--registry', url, ...flags);
       expect(await plan()).toMatchObject({ name: LINES.hotfix.name, channel: 'lts', downloadBytes: 0 });
-      expect(await plan('--channel', 'stable')).toMatchObject({ name: LINES.step.name, pending: true });
+      expect(await plan('--channel', 'stable')).toMatchObject({ name: LINES.step.name, changed: true });
     });
   });
 

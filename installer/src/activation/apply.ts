@@ -2,6 +2,9 @@ import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/b
 import { BUNDLE_KINDS, contentDigest, type LockFile, type TierId } from '@hypersync/manifest';
 import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from '../context.ts';
+import { hasNewLicense, plannedDifferences, type Difference } from '../desired/differences.ts';
+import { pruneSurplus } from '../desired/prune.ts';
+import { compareSource } from '../desired/source.ts';
 import { repairInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
 import { saveLicense } from '../sources/used-licenses.ts';
@@ -17,14 +20,21 @@ import type { Obtained } from './fetch-artifacts.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
 import { mechanismsToTest } from './self-test-scope.ts';
 
-/** The result of `apply`. */
-export interface Applied {
+/** What became of a plan's generation. */
+interface Activation {
   readonly plan: Plan;
-  readonly changed: boolean;
+  /** Whether the generation is new. */
+  readonly isWritten: boolean;
   readonly generation: number;
   readonly previous: number | null;
-  /** Null if no self-test was needed because the generation was already active and healthy. */
+  /** Null in a dry run, and if the generation was already active and healthy. */
   readonly selfTest: SelfTestReport | null;
+}
+
+/** The result of `apply`. */
+export interface Applied extends Activation {
+  readonly differences: readonly Difference[];
+  readonly changed: boolean;
 }
 
 /** The options of `apply`. */
@@ -33,7 +43,7 @@ export interface ApplyOptions {
   readonly action: string;
   readonly yes: boolean;
   /** Set when applying a saved plan. It must throw unless the fresh plan equals the saved one. */
-  readonly require?: (plan: Plan) => void;
+  readonly require?: ((plan: Plan) => void) | undefined;
 }
 
 /**
@@ -45,28 +55,39 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
   // Plan once without the lock: most runs have nothing to do, and a rejected plan must not create any directories.
   const first = options.require === undefined ? await makePlan(context, origin) : null;
   const done = first === null ? null : alreadyDone(context, origin, first);
-  if (done !== null) {
-    await repairInstallation(context, 'running');
-    return done;
-  }
+  if (done !== null) return { ...done, differences: [], changed: await repairInstallation(context, 'running') };
   return store.write(
     options.action,
     async (session) => {
       checkInterrupted(context);
       origin.refuseOldLicense();
       await refuseOldCatalog(context, origin.catalog);
-      const { plan, lock } = isStillValid(first, session) ? first : await makePlan(context, origin);
-      options.require?.(plan);
-      for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
-      await refuseStranding(context, targetOf(origin, plan));
-      if (!plan.pending && lock !== null)
-        return activateWithChoice(context, origin, () => finishWithoutChanges(context, session, origin, plan, lock));
-      context.report.progress({ event: 'note', message: planText(plan) });
-      await confirmLoss(context, plan, options.yes);
-      return installGeneration(context, session, origin, plan);
+      const planned = isStillValid(first, session) ? first : await makePlan(context, origin);
+      options.require?.(planned.plan);
+      const differences = plannedDifferences(context, origin, planned);
+      const activation = await carryOut(context, session, origin, planned, options.yes);
+      await compareSource(context).save?.();
+      if (activation.isWritten) await pruneSurplus(context, session);
+      return { ...activation, differences, changed: differences.length > 0 };
     },
     { waitMs: settings.waitMs },
   );
+}
+
+async function carryOut(
+  context: Context,
+  session: WriteSession,
+  origin: Origin,
+  { plan, lock }: Planned,
+  yes: boolean,
+): Promise<Activation> {
+  for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
+  await refuseStranding(context, targetOf(origin, plan));
+  if (!plan.pending && lock !== null)
+    return activateWithChoice(context, origin, () => finishWithoutChanges(context, session, origin, plan, lock));
+  context.report.progress({ event: 'note', message: planText(plan) });
+  await confirmLoss(context, plan, yes);
+  return installGeneration(context, session, origin, plan);
 }
 
 /** Downloads what a plan needs, activates it as a new generation and self-tests it. */
@@ -75,7 +96,7 @@ async function installGeneration(
   session: WriteSession,
   origin: Origin,
   plan: Plan,
-): Promise<Applied> {
+): Promise<Activation> {
   const artifacts = await fetchAll(context, origin, plan, session);
   const license = context.store.readLicense();
   await saveSharedFiles(context, session, origin);
@@ -90,7 +111,7 @@ async function installGeneration(
     );
     const candidate = { generation, previous, license, entry: runtimeEntry(origin), mechanisms };
     const selfTest = await selfTestOrRollBack(context, session, candidate);
-    return { plan, changed: true, generation, previous, selfTest };
+    return { plan, isWritten: true, generation, previous, selfTest };
   });
 }
 
@@ -116,14 +137,15 @@ export async function prepare(context: Context, session: WriteSession, origin: O
 async function activateWithChoice(
   context: Context,
   origin: Origin,
-  activate: () => Promise<Applied>,
-): Promise<Applied> {
+  activate: () => Promise<Activation>,
+): Promise<Activation> {
   const channel = intactChoice(context)?.channel;
   const applied = await decliningOnFailure(context, origin, () =>
     withChoice(context, origin.selection.choice, activate),
   );
-  const { changed, previous } = applied;
-  const hasLeft = changed && previous !== null && channel !== undefined && channel !== origin.selection.choice.channel;
+  const { isWritten, previous } = applied;
+  const hasLeft =
+    isWritten && previous !== null && channel !== undefined && channel !== origin.selection.choice.channel;
   await updateHistory(context, { channels: hasLeft ? [{ channel, generation: previous }] : [] });
   return applied;
 }
@@ -157,15 +179,14 @@ function isStillValid(first: Planned | null, session: WriteSession): first is Pl
 }
 
 /** Returns the no-op result, or null if anything needs installing, recovering, saving or testing. */
-function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned): Applied | null {
-  const { store } = context;
-  const { generations, pending } = store.state();
+function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned): Activation | null {
+  const { generations, pending } = context.store.state();
   const current = generations.find((generation) => generation.current);
   if (plan.pending || pending !== null || lock === null || current?.health !== 'healthy') return null;
-  if (origin.savesToken && store.readLicense() !== origin.token) return null;
+  if (hasNewLicense(context, origin) || compareSource(context).save !== null) return null;
   if (!isSaved(context, origin.selection.choice)) return null;
   for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
-  return { plan, changed: false, generation: lock.generation, previous: lock.generation, selfTest: null };
+  return { plan, isWritten: false, generation: lock.generation, previous: lock.generation, selfTest: null };
 }
 
 /**
@@ -178,13 +199,13 @@ async function finishWithoutChanges(
   origin: Origin,
   plan: Plan,
   lock: LockFile,
-): Promise<Applied> {
+): Promise<Activation> {
   await saveSharedFiles(context, session, origin);
   const { generation } = lock;
   const healthy = session.state.generations
     .filter((one) => one.health === 'healthy' && one.lock !== null)
     .map(({ id }) => id);
-  if (healthy.includes(generation)) return { plan, changed: false, generation, previous: generation, selfTest: null };
+  if (healthy.includes(generation)) return { plan, isWritten: false, generation, previous: generation, selfTest: null };
   const { abandoned } = readHistory(context);
   const selfTest = await selfTestOrRollBack(context, session, {
     generation,
@@ -192,7 +213,7 @@ async function finishWithoutChanges(
     instead: healthy.findLast((id) => id < generation && !abandoned.includes(id)) ?? generation,
     entry: runtimeEntry(origin),
   });
-  return { plan, changed: false, generation, previous: generation, selfTest };
+  return { plan, isWritten: false, generation, previous: generation, selfTest };
 }
 
 const runtimeEntry = (origin: Origin): string => origin.manifest.manifest.runtime.entry;
@@ -218,9 +239,8 @@ async function fetchAll(
 
 /** Saves the files that live outside generations: buffered trust metadata, a new license and the launchers. */
 async function saveSharedFiles(context: Context, session: WriteSession, origin: Origin): Promise<void> {
-  const { store } = context;
   const { token } = origin;
-  const isNew = origin.savesToken && token !== null && store.readLicense() !== token;
+  const isNew = token !== null && hasNewLicense(context, origin);
   const launcher = runningLauncher(context, runtimeEntry(origin));
   const kept = [
     origin.keepMetadata(),
@@ -299,7 +319,9 @@ export async function selfTestOrRollBack(
   context: Context,
   session: WriteSession,
   { generation, previous, instead, license = null, entry, mechanisms = null }: Candidate,
-): Promise<SelfTestReport> {
+): Promise<SelfTestReport | null> {
+  // The generation of a dry run exists only in memory, where no runtime can load it.
+  if (context.settings.isDryRun === true) return null;
   let result: SelfTestReport;
   try {
     result = await runSelfTest(context, entry, mechanisms);

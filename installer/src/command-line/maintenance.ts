@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { abandonNodes, withCommonFlags, withRegistryFlags } from './options.ts';
+import { abandonNodes, dryRun, withCommonFlags, withRegistryFlags } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that renew the license, and that update and identify the installer. */
@@ -33,6 +33,7 @@ function addLicense(program: Command, choose: Choose): void {
     .argument('[file]', 'license file from your vendor')
     .option('--force', 'accept a license of another customer')
     .addOption(abandonNodes())
+    .addOption(dryRun())
     .option('--refresh', 'first fetch the vendor’s license keys and revocations, and take the license’s successor')
     .option('--offline <bundle>', 'like --refresh, from a file created by "bundle"')
     .addOption(
@@ -69,6 +70,7 @@ function addSelfUpdate(program: Command, choose: Choose): void {
     .description('replace the installer with the one that the vendor signs');
   withMetadataFlags(withCommonFlags(command))
     .option('--check', 'change nothing, and exit with code 2 if there is an update')
+    .addOption(dryRun())
     .option('--force', 'install an update again after it was rolled back')
     .addOption(
       new Option('--rollback', 'go back to the installer before the last update').conflicts(['check', 'force']),

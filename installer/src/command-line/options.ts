@@ -45,6 +45,9 @@ export function withTimeoutFlags(command: Command): Command {
 export const wait = (): Option =>
   new Option('--wait <duration>', 'time to wait if another command has locked the installation (default: 0s)');
 
+export const dryRun = (): Option =>
+  new Option('--dry-run', 'change nothing, but check everything and report what would change');
+
 export const selfTestTimeout = (): Option =>
   new Option('--self-test-timeout <duration>', 'timeout for the self-test (default: 2m)');
 
@@ -57,9 +60,10 @@ export const abandonNodes = (): Option =>
 export const allowDowntime = (): Option =>
   new Option('--allow-downtime', 'go ahead even if the cluster stops serving until every member is upgraded');
 
-/** Adds the flags with which the operator accepts a risky change in advance. */
+/** Adds the flags with which the operator previews an installation, or accepts a risky one in advance. */
 export function withConsentFlags(command: Command): Command {
   return command
+    .addOption(dryRun())
     .option('--yes', 'remove or downgrade plugins without asking for confirmation')
     .addOption(abandonNodes())
     .addOption(allowDowntime())

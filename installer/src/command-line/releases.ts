@@ -1,5 +1,6 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
+import type { Settings } from '../settings.ts';
 import { withCommonFlags, text, withRegistryFlags } from './options.ts';
 import type { Choose, Options, Wanted } from './request.ts';
 
@@ -26,6 +27,11 @@ export function wantedIn(options: Options): Wanted {
     ...(channel !== null && { channel }),
     isAsked: channel !== null || options['tier'] !== undefined,
   };
+}
+
+/** Completes what the flags ask for with the release and channel of the environment or the file. */
+export function withSettings(wanted: Wanted = {}, { release, channel }: Settings): Wanted {
+  return { ...wanted, ...(release !== null && { release }), ...(channel !== null && { channel }) };
 }
 
 /** Adds the command that lists releases and shows their notes. */

@@ -1,7 +1,7 @@
 import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { withCommonFlags, text, wait } from './options.ts';
+import { dryRun, withCommonFlags, text, wait } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that control reports to the vendor. */
@@ -23,7 +23,10 @@ export function addReportCommands(program: Command, choose: Choose): void {
   add('enable', "report this host's release and the outcome of each upgrade")
     .option('--to <url>', 'the registry that receives the reports (default: the vendor’s registry)')
     .option(...ca)
-    .addOption(wait());
-  add('send', 'send the report now').option(...ca);
-  add('disable', 'stop reporting, and forget what was not sent');
+    .addOption(wait())
+    .addOption(dryRun());
+  add('send', 'send the report now')
+    .option(...ca)
+    .addOption(dryRun());
+  add('disable', 'stop reporting, and forget what was not sent').addOption(dryRun());
 }

@@ -1,7 +1,7 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
 import type { Context } from '../context.ts';
-import { withCommonFlags, text } from './options.ts';
+import { dryRun, withCommonFlags, text } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that install the release's systemd units. */
@@ -29,11 +29,13 @@ export function addServicesCommand(program: Command, choose: Choose): void {
   add('install', 'install the units, or adopt a host that was set up by hand')
     .option('--replace-edited', 'set aside the edited copies in /etc that hide the release’s units')
     .option(...wait)
+    .addOption(dryRun())
     // The updater installs a generation's units just before it activates that generation.
     .addOption(new Option('--follow <generation>', 'update the units only, to those of a generation').hideHelp())
     .addHelpText('after', INSTALL);
   add('remove', 'remove the units, but no drop-in, configuration or data')
     .option(...wait)
+    .addOption(dryRun())
     .addHelpText('after', examples('sudo hyper-install services remove'));
 }
 

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { tierName, yankOf, type LockFile, type RevocationList } from '@hypersync/manifest';
+import { tierName } from '@hypersync/manifest';
 import { notePending, type Context } from '../context.ts';
-import { rollbackTargets } from '../releases/rollback-targets.ts';
+import { pruneGenerations, quarantinedIn } from '../desired/prune.ts';
 import { size } from '../report.ts';
 import { newestRevocations } from '../sources/revocations.ts';
 
@@ -33,36 +33,27 @@ export async function generations(context: Context): Promise<number> {
   return 0;
 }
 
-/** Lists the packages in a generation that this host knows to be quarantined. They prevent it from loading. */
-function quarantinedIn(lock: LockFile | null, revocations: RevocationList | null): readonly string[] {
-  if (lock === null || revocations === null) return [];
-  return [lock.runtime, ...Object.values(lock.plugins)]
-    .filter(({ name, version }) => yankOf(revocations, name, version)?.level === 'quarantine')
-    .map(({ name, version }) => `${name} ${version}`);
-}
-
-/** Lists the generations that one rollback after another would activate. */
-function worthKeeping(context: Context, revocations: RevocationList | null): readonly number[] {
-  return rollbackTargets(context)
-    .filter(({ lock, runs }) => runs !== null && quarantinedIn(lock, revocations).length === 0)
-    .filter(({ runs }, index, all) => all.findIndex((other) => other.runs === runs) === index)
-    .map(({ id }) => id);
-}
-
 /** `hyper-install prune`: removes old generations and the package trees that no remaining generation uses. */
 export async function collectGarbage(context: Context, keep: number): Promise<number> {
   const { store, settings, report, environment } = context;
   if (environment.fs.stat(settings.root) === null) {
     throw new HyperSyncError(codes.notInstalled, `There is no installation in ${settings.root}.`);
   }
-  const revocations = await newestRevocations(context);
-  const done = await store.write('gc', (session) => session.collectGarbage(keep, worthKeeping(context, revocations)), {
+  const done = await store.write('gc', (session) => pruneGenerations(context, session, keep), {
     waitMs: settings.waitMs,
   });
   const { generations: removed, trees, bytes, inUse } = done;
   const busy = inUse.length === 0 ? '' : ` Kept because they are in use: ${inUse.join(', ')}.`;
   report.result(
-    { schemaVersion: 1, kind: 'gc', generations: removed, trees, bytes, inUse },
+    {
+      schemaVersion: 1,
+      kind: 'gc',
+      changed: removed.length + trees.length + bytes > 0,
+      generations: removed,
+      trees,
+      bytes,
+      inUse,
+    },
     `Removed ${removed.length} generations and ${trees.length} unused packages, freeing ${size(bytes)}.${busy}`,
   );
   return 0;

@@ -1,17 +1,23 @@
-import { codes, HyperSyncError, shellWord } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, shellWord } from '@hypersync/base';
+import { isInContainer, steps } from '@hypersync/base/steps';
 import { parseTier, tierCovers, tierName, type TierId } from '@hypersync/manifest';
-import { apply, type Applied } from '../activation/apply.ts';
+import { apply, type Applied, type ApplyOptions } from '../activation/apply.ts';
 import type { Wanted } from '../command-line/request.ts';
 import { notePending, type Context } from '../context.ts';
-import { installedTier, licenseAction } from '../installed.ts';
+import { noteUnusedLicense, plannedDifferences, type Difference } from '../desired/differences.ts';
+import { keepingRelease, openForTier } from '../desired/kept-release.ts';
+import { isSatisfiedDespite, reportUnchanged } from '../desired/satisfied.ts';
+import { installedTier } from '../installed.ts';
 import { noexecProblem } from '../launchers.ts';
-import { openOrigin, type Origin } from '../sources/origin.ts';
+import type { Origin } from '../sources/origin.ts';
+import { findNodes } from '../nodes/find-nodes.ts';
 import { checkNodes } from '../nodes/stranding.ts';
 import { lossesIn, makePlan, targetOf, type Plan } from '../planning/plan.ts';
 import { choiceLines, labelOf, planText } from '../planning/plan-text.ts';
 import { loadPlan, savePlan, withRequest } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
+import { findLock } from '../releases/generation.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
 import { suggest } from '../suggest.ts';
 
@@ -19,12 +25,14 @@ import { suggest } from '../suggest.ts';
 export interface InstallFlags {
   readonly yes: boolean;
   readonly wanted?: Wanted;
+  /** Throws if the plan is not what the caller expects. */
+  readonly require?: ApplyOptions['require'];
 }
 
 /** `hyper-install --tier T`, and `hyper-install apply` without a plan file. */
 export async function install(context: Context, flags: InstallFlags): Promise<number> {
   const tier = wantedTier(context);
-  return applyTier(context, tier, flags.wanted, { action: 'install', yes: flags.yes });
+  return applyTier(context, tier, flags.wanted, { action: 'install', yes: flags.yes, require: flags.require });
 }
 
 /** `hyper-install upgrade`: installs the release that the host's channel has for the installed tier. */
@@ -68,9 +76,13 @@ export interface PlanFlags {
 export async function plan(context: Context, flags: PlanFlags): Promise<number> {
   notePending(context);
   const tier = context.settings.tier === null ? (installedTier(context) ?? wantedTier(context)) : wantedTier(context);
-  const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted: flags.wanted ?? {} });
+  const wanted = keepingRelease(context, tier, flags.wanted);
+  const origin = await openForTier(context, tier, flags.wanted);
   try {
-    const made = withRequest((await makePlan(context, origin)).plan, flags.wanted);
+    const planned = await makePlan(context, origin);
+    const made = withRequest(planned.plan, wanted);
+    const differences = plannedDifferences(context, origin, planned);
+    const { pending, ...fields } = { ...made, changed: differences.length > 0 };
     // The text of the plan shows the withdrawals itself.
     const shown = context.report.form === 'text' ? made.withdrawn.map(describeWithdrawal) : [];
     const { refusal, warnings: ofNodes } = await checkNodes(context, targetOf(origin, made));
@@ -79,22 +91,23 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
     const warnings = [...made.warnings, ...ofNodes, ...refused];
     for (const message of warnings)
       if (!shown.includes(message)) context.report.progress({ event: 'warning', message });
-    if (flags.out !== null) savePlan(context, flags.out, made);
+    if (flags.out !== null) savePlan(context, flags.out, fields);
     const consent = context.settings.allowWeakerEvidence === true ? ['--allow-weaker-evidence'] : [];
     const command = suggest(context, ...applyWords(origin, made, flags.wanted), ...consent);
     const lines = [
       planText(made),
       ...made.withdrawn.map(describeWithdrawal),
       ...choiceLines(context, made, 'would'),
-      made.pending
+      ...differenceLines(context, differences, 'would'),
+      pending || fields.changed
         ? `Nothing was changed. To make these changes, run: ${command}`
         : 'Nothing to do: this release is already installed.',
     ];
     if (made.downloadBytes > 0) lines.push(`Download size: ${size(made.downloadBytes)}.`);
     if (flags.out !== null)
       lines.push(`Saved the plan. To apply it, run: ${suggest(context, 'apply', flags.out, ...consent)}`);
-    context.report.result({ ...made, warnings }, lines.join('\n'));
-    return flags.detailedExitcode && made.pending ? 2 : 0;
+    context.report.result({ ...fields, warnings }, lines.join('\n'));
+    return flags.detailedExitcode && fields.changed ? 2 : 0;
   } finally {
     await origin.close();
   }
@@ -115,9 +128,18 @@ async function applyTier(
   context: Context,
   tier: TierId,
   wanted: Wanted | undefined,
-  options: Parameters<typeof apply>[2],
+  options: ApplyOptions,
 ): Promise<number> {
-  const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted: wanted ?? {} });
+  noteUnusedLicense(context, tier);
+  let origin: Origin;
+  try {
+    origin = await openForTier(context, tier, wanted);
+  } catch (thrown) {
+    if (options.require !== undefined || !(await isSatisfiedDespite(context, tier, wanted, thrown))) throw thrown;
+    const message = `${errorFrom(thrown).message} This host has what was asked for, but may have missed a recall.`;
+    context.report.progress({ event: 'warning', message });
+    return reportUnchanged(context);
+  }
   try {
     const applied = await apply(context, origin, options);
     if (context.settings.allowWeakerEvidence === true) {
@@ -157,14 +179,16 @@ async function applyTier(
 async function appliedText(context: Context, origin: Origin, applied: Applied): Promise<string> {
   const { report, settings } = context;
   const { tier } = origin.manifest.manifest;
-  const { plan, changed, generation, previous, selfTest } = applied;
+  const { plan, isWritten, differences, generation, previous, selfTest } = applied;
   const onward =
     plan.target &&
     `Release ${labelOf(plan.target)} is not installed yet, because release ${plan.release} is a required step. Restart the nodes of every host with it, and then run: ${suggest(context, 'upgrade')}`;
-  if (!changed) {
+  if (!isWritten || !differences.includes('packages')) {
     const tested = selfTest === null ? '' : ' Its self-test passed.';
-    const installed = `Nothing to do: ${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${tested}`;
-    return [installed, ...choiceLines(context, plan), ...(onward === undefined ? [] : [onward])].join('\n');
+    const same = isWritten ? ` For this tier, it is the same as release ${plan.base?.release}.` : '';
+    const installed = `${applied.changed ? '' : 'Nothing to do: '}${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${same}${tested}`;
+    const others = [...differenceLines(context, differences, 'does'), ...choiceLines(context, plan)];
+    return [installed, ...others, ...(onward === undefined ? [] : [onward])].join('\n');
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
@@ -176,13 +200,32 @@ async function appliedText(context: Context, origin: Origin, applied: Applied): 
   const back = canReturn ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} ${plugins === 1 ? 'plugin' : 'plugins'} and the runtime, generation ${generation} in ${settings.root}.${test}`,
+    ...(previous === null ? [] : differenceLines(context, differences, 'does')),
     ...choiceLines(context, plan),
     `To see each package's signing key and provenance: ${suggest(context, 'verify')}${back}`,
-    onward ?? (await nextStep(context, previous)),
+    onward ?? (await nextStep(context, previous, tier)),
   ].join('\n');
 }
 
-async function nextStep({ environment, settings, store }: Context, previous: number | null): Promise<string> {
+/** Says what a command changes besides the packages and the choice of release. */
+function differenceLines(
+  { settings: { offline, registry } }: Context,
+  differences: readonly Difference[],
+  verbs: 'would' | 'does',
+): readonly string[] {
+  const saved = verbs === 'would' ? 'would be saved' : 'is saved';
+  const source = offline ?? registry ?? 'the vendor’s registry';
+  return [
+    ...(differences.includes('license') ? [`The new license ${saved}.`] : []),
+    ...(differences.includes('source') ? [`The source ${saved} for later commands: ${source}`] : []),
+  ];
+}
+
+async function nextStep(context: Context, previous: number | null, tier: TierId): Promise<string> {
+  const { environment, settings, store } = context;
+  const isOtherTier = (findLock(context, previous)?.tier ?? tier) !== tier;
+  if (isOtherTier && !isInContainer() && (await findNodes(context)).nodes.length > 0)
+    return `Only this host has changed, and its nodes use ${tierName(tier)} from their next start. To change the whole cluster, one member at a time, ${steps().changeTier(tier)}`;
   const uptimes = previous === null ? [] : ((await environment.nodeUptimes?.(store.root)) ?? []);
   return uptimes.length > 0
     ? 'The running nodes of this host use this generation from their next start.'

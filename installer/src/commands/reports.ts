@@ -17,6 +17,7 @@ export async function reports(context: Context, action: string, to: string | nul
   if (to !== null && action !== 'enable')
     throw new HyperSyncError(codes.invalidUsage, '--to can be used only with hyper-install reports enable.');
   const state = new ReportState(context);
+  const [before, hadFile] = [await state.consent(), hasConsentFile(context)];
   if (action === 'enable') await enable(context, state, to);
   if (action === 'disable') await state.clear();
   const consent = await state.consent();
@@ -37,9 +38,11 @@ export async function reports(context: Context, action: string, to: string | nul
     delivered: delivery?.at ?? null,
     pending: consent !== null && delivery?.sha256 !== digestOf(report),
   };
+  const isOtherConsent = hadFile !== hasConsentFile(context) || JSON.stringify(before) !== JSON.stringify(consent);
+  const changed = action === 'send' || isOtherConsent;
   const text = action === 'show' ? reportText(report) : statusText(status);
   context.report.result(
-    { schemaVersion: 1, kind: 'reports', ...status, report },
+    { schemaVersion: 1, kind: 'reports', changed, ...status, report },
     action === 'show' ? text : completeCommands(context, text),
   );
   return 0;

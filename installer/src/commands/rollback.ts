@@ -11,7 +11,7 @@ import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
-import { afterRollback, intactChoice, type Choice, withChoice } from '../releases/choice.ts';
+import { afterRollback, intactChoice, isSaved, type Choice, withChoice } from '../releases/choice.ts';
 import { describeReturn } from '../releases/going-back.ts';
 import { declineOf, readHistory, updateHistory, withoutContents } from '../releases/history.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
@@ -33,7 +33,7 @@ export async function rollback(context: Context, to: number | null, yes: boolean
     const target = await verifyFirst(context, targetsIn(before));
     const risks = await checkRisks(context, before, target, yes);
     checkInterrupted(context);
-    const { selfTest, choice } = await switchBack(context, session, before, target);
+    const { selfTest, choice, isChoiceKept } = await switchBack(context, session, before, target);
     // The switch has happened, so metadata that cannot be read must not fail the command.
     const warnings = await rollbackWarnings(context, target.lock, choice).catch((thrown: unknown) => [
       errorFrom(thrown).message,
@@ -41,7 +41,8 @@ export async function rollback(context: Context, to: number | null, yes: boolean
     for (const message of warnings) report.progress({ event: 'warning', message });
     const { tier, manifest } = target.lock;
     await warnIfUnlicensed(context, tier);
-    const changed = before.current !== target.id;
+    const isSwitched = before.current !== target.id;
+    const changed = isSwitched || !isChoiceKept;
     report.result(
       {
         schemaVersion: 1,
@@ -54,7 +55,7 @@ export async function rollback(context: Context, to: number | null, yes: boolean
         selfTest,
         warnings: [...risks, ...warnings],
       },
-      `Generation ${target.id} (${tierName(tier)} release ${manifest.release}) is ${changed ? 'active again' : 'already active'}; its self-test passed.`,
+      `Generation ${target.id} (${tierName(tier)} release ${manifest.release}) is ${isSwitched ? 'active again' : 'already active'}${selfTest === null ? '' : '; its self-test passed'}.`,
     );
     return 0;
   };
@@ -91,10 +92,14 @@ async function switchBack(
   session: WriteSession,
   before: StoreState,
   { id: target, lock, manifest }: VerifiedGeneration,
-): Promise<{ readonly selfTest: SelfTestReport; readonly choice: Choice | null }> {
+): Promise<{
+  readonly selfTest: SelfTestReport | null;
+  readonly choice: Choice | null;
+  readonly isChoiceKept: boolean;
+}> {
   const active = activeLockIn(before);
   const { release } = lock.manifest;
-  const activate = async (): Promise<SelfTestReport> => {
+  const activate = async (): Promise<SelfTestReport | null> => {
     if (before.current !== target) await session.switchTo(target);
     const { entry } = manifest.runtime;
     return selfTestOrRollBack(context, session, { generation: target, previous: before.current, entry });
@@ -106,6 +111,7 @@ async function switchBack(
   const from = left !== null && left.contents !== contents && active?.tier === lock.tier ? left.release : null;
   const declined = withoutContents(saved?.declined ?? [], readHistory(context).declined, contents);
   const choice = saved && afterRollback({ ...saved, declined }, { from, to: release });
+  const isChoiceKept = choice === null || isSaved(context, choice);
   const selfTest = await (choice === null ? activate() : withChoice(context, choice, activate));
   const abandoned = before.generations.map(({ id }) => id).filter((id) => id > target);
   await updateHistory(context, { declined: left === null ? [] : [left], abandoned });
@@ -116,7 +122,7 @@ async function switchBack(
         : `this host now stays on release ${release}`;
     context.report.progress({ event: 'note', message: `note: ${message}` });
   }
-  return { selfTest, choice };
+  return { selfTest, choice, isChoiceKept };
 }
 
 /** Candidate generations, in order of preference. */

@@ -13,6 +13,7 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
   const { store, settings, report } = context;
   const { root } = settings;
   const removed = store.isInstallation();
+  const changed = removed || hasServices(context);
   if (removed && !yes) await confirmRemoval(context);
   checkInterrupted(context);
   const removeUnits = async (): Promise<void> => {
@@ -33,7 +34,7 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
     : `Nothing is installed in ${root}.`;
   const rest =
     kept.length === 0 ? [] : ['Kept, because the installer did not create them:', ...kept.map((path) => `  ${path}`)];
-  report.result({ schemaVersion: 1, kind: 'uninstall', root, removed, bytes, kept }, [head, ...rest].join('\n'));
+  report.result({ schemaVersion: 1, kind: 'uninstall', root, changed, bytes, kept }, [head, ...rest].join('\n'));
   return 0;
 }
 

@@ -62,6 +62,7 @@ export async function validate(context: Context): Promise<number> {
       schemaVersion: 1,
       kind: 'validate',
       ok: true,
+      changed: false,
       generation: id,
       tier: lock.tier,
       release: lock.manifest.release,

@@ -107,6 +107,8 @@ async function install(
     const staged = readInstaller(environment.fs, directory, published);
     if (staged === null || !hasFiles(published, staged.files))
       throw new HyperSyncError(codes.invalidInstallerUpdate, 'The new installer has files that this one cannot keep.');
+    // The files of a dry run exist only in memory, where nothing can start them.
+    if (context.settings.isDryRun === true) return staged;
     report.progress({ event: 'phase', phase: 'self-test', message: 'Trying the new installer on this installation' });
     await tryInstaller(context, directory, published, catalog);
     return staged;
@@ -142,7 +144,13 @@ function print(context: Context, outcome: Outcome, published: PublishedInstaller
   };
   const versions = { installer: identityOf(active), published: identityOf(published) };
   report.result(
-    { schemaVersion: 1, kind: 'self-update', outcome, ...versions },
+    {
+      schemaVersion: 1,
+      kind: 'self-update',
+      changed: outcome === 'updated' || outcome === 'rolled-back',
+      outcome,
+      ...versions,
+    },
     completeCommands(context, texts[outcome]),
   );
   return outcome === 'available' ? EXIT_UPDATE_AVAILABLE : 0;

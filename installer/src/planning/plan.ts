@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import {
+  contentDigest,
   planChanges,
   type ArtifactEntry,
   type LockFile,
@@ -9,13 +10,13 @@ import {
 } from '@hypersync/manifest';
 import { loadGeneration } from '@hypersync/store';
 import { loadSkippedNotes, type SkippedNotes } from '@hypersync/trust';
-import { isFileFailure } from '../error-kinds.ts';
 import { anchorOf, type Context } from '../context.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { activeManifest } from '../installed.ts';
 import type { Target } from '../nodes/stranding.ts';
 import type { Origin } from '../sources/origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
+import { changedRecords, manifestRecord } from './records.ts';
 import { featureVersionWarning } from './runtime-downgrade.ts';
 import { changedSettings, describeTierChanges, type SettingChange } from './tier-changes.ts';
 import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
@@ -51,7 +52,7 @@ export interface Plan {
   /** The settings and limits that change, if there are any. */
   readonly settings?: readonly SettingChange[];
   readonly withdrawn: readonly Withdrawal[];
-  /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
+  /** The signed metadata files that differ from the installed ones in a way that concerns this host. */
   readonly records: readonly string[];
   /** Set if the active generation is written again only because it does not verify. It says what is wrong. */
   readonly damage?: string;
@@ -65,6 +66,8 @@ export interface Plan {
 export interface Planned {
   readonly plan: Plan;
   readonly lock: LockFile | null;
+  /** Whether the new generation would only record a new number or signature of what the tier already has. */
+  readonly isRenumbering: boolean;
 }
 
 /** Compares the installation with the signed release. Throws if the release cannot be installed on this machine. */
@@ -99,6 +102,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   const { target } = selection;
   return {
     lock,
+    isRenumbering: isRenumbering(active, origin, records, changes),
     plan: {
       schemaVersion: 1,
       kind: 'plan',
@@ -132,6 +136,16 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       pending,
     },
   };
+}
+
+function isRenumbering(
+  active: TierManifest | null,
+  { manifest: { manifest } }: Origin,
+  records: readonly string[],
+  changes: readonly Change[],
+): boolean {
+  if (active === null || contentDigest(active) !== contentDigest(manifest)) return false;
+  return records.join() === manifestRecord(manifest.tier) && changes.every(({ action }) => action === 'keep');
 }
 
 /** Returns the notes of the releases between the installed one and the planned one, or null if there are none. */
@@ -224,36 +238,4 @@ function neededBytes(changes: readonly Change[], manifest: TierManifest): number
     sum += bytes + files.reduce((total, file) => total + file.size, 0);
   }
   return sum;
-}
-
-/** Metadata files that change with every renewal or with other releases, and do not warrant a new generation. */
-const FRESHNESS = /^(timestamp|snapshot|[a-z-]+\.releases(-\d+)?)\.json$/;
-
-/**
- * Lists the signed metadata files that differ from the generation's. Any difference causes a new generation even if no
- * package changed, which is how yanks and license revocations reach the disk.
- */
-function changedRecords({ environment, store }: Context, lock: LockFile, origin: Origin): readonly string[] {
-  const folder = `${store.root}/generations/${lock.generation}/metadata`;
-  const files = origin.catalog.files();
-  const { tier } = lock;
-  // The tier's role describes only the release of `stable`. If the installed manifest is unchanged, it does not matter
-  // whether the role or the release index lists it, so the files of both are ignored.
-  const viaRole = `${tier}.manifest.json`;
-  const isRoleRelevant = files.has(viaRole) && environment.fs.stat(`${folder}/${viaRole}`) !== null;
-  const isSameManifest = lock.manifest.sha512 === origin.manifest.sha512;
-  const ignored = isSameManifest && !isRoleRelevant ? [`tier-${tier}.json`, viaRole, `${tier}.release.json`] : [];
-  const changed: string[] = [];
-  for (const [name, bytes] of files) {
-    if (FRESHNESS.test(name) || ignored.includes(name)) continue;
-    let kept: Uint8Array | null = null;
-    try {
-      kept = environment.fs.readFile(`${folder}/${name}`, bytes.length);
-    } catch (thrown) {
-      // A missing, longer or unreadable file counts as changed, so that a new generation replaces it.
-      if (!isFileFailure(thrown)) throw thrown;
-    }
-    if (kept === null || Buffer.compare(kept, bytes) !== 0) changed.push(name);
-  }
-  return changed.sort();
 }

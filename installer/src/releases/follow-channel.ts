@@ -78,10 +78,10 @@ async function hasRolloutRelease(
   return contents !== (await findContents(releases, release));
 }
 
-async function channelRelease({ license, metadata, wanted }: Situation, channel: Channel): Promise<number> {
+async function channelRelease({ context, license, metadata, wanted }: Situation, channel: Channel): Promise<number> {
   const host = { customer: license?.customer ?? null, installation: null, installed: null };
   if (channel.rollout === null || license !== null || metadata === null) return releaseFor(channel, host);
-  const installation = await installationId(metadata);
+  const installation = await installationId(context, metadata);
   // The plan was made for an empty root with an ID that was not saved, so the release in the plan is used.
   if (installation?.isNew === true && wanted.planned !== undefined)
     return releaseFor(channel, { ...host, installed: wanted.planned });

@@ -41,6 +41,8 @@ export interface Selection {
   /** The choice to save with the release. */
   readonly choice: Choice;
   readonly name: string | null;
+  /** Whether the command has named the release. */
+  readonly isNamed: boolean;
   /** Fetches the notes of the release. */
   notes(): Promise<string | null>;
   /** Whether the current metadata does not offer this release, so that its generation can be kept but not rewritten. */
@@ -56,7 +58,7 @@ export interface Selection {
   isBehind(): Promise<boolean>;
 }
 
-type Selected = Omit<Selection, 'choice' | 'releases' | 'isBehind'>;
+type Selected = Omit<Selection, 'choice' | 'isNamed' | 'releases' | 'isBehind'>;
 
 /** The errors of a source that has no index: an older registry server, or a bundle that an older installer made. */
 const INDEX_ABSENT: readonly ErrorCode[] = [
@@ -99,6 +101,7 @@ export async function selectRelease(context: Context, request: SelectionRequest)
       ...(follows ? await describeLag(context, releases, choice.channel) : []),
     ],
     releases,
+    isNamed: wanted.release !== undefined,
     choice: choiceToSave(situation, manifest),
     isBehind: () => isBehind(situation, releases, manifest),
   };

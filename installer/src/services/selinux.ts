@@ -48,7 +48,7 @@ export async function labelLaunchers(context: Context): Promise<boolean> {
     );
     await runSystemProgram(context, 'semodule', '--install', MODULE_PATH);
     await runSystemProgram(context, 'restorecon', '-R', folder);
-    if (await hasProgramLabel(context, folder)) return true;
+    if (context.settings.isDryRun === true || (await hasProgramLabel(context, folder))) return true;
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
     reason = thrown.message;

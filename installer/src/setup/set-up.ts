@@ -1,5 +1,5 @@
 /** @file `hyper-install --init` and `--join`, which install and then run the runtime's command of that name. */
-import { codes, decodeUserText, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, decodeUserText, HyperSyncError, LIMITS, shellWord, toUtf8 } from '@hypersync/base';
 import {
   DESCRIPTION,
   formatInvitation,
@@ -9,40 +9,56 @@ import {
   type Invitation,
 } from '@hypersync/base/enrollment';
 import { decode, record, text } from '@hypersync/base/shape';
-import { parseTier, tierName } from '@hypersync/manifest';
+import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import { namesIn } from '@hypersync/store';
-import type { Setup } from '../command-line/request.ts';
+import type { Setup, Wanted } from '../command-line/request.ts';
 import { install, type InstallFlags } from '../commands/install.ts';
+import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
+import {
+  choiceDifferences,
+  installedRelease,
+  localDifferences,
+  noteUnusedLicense,
+  type Difference,
+} from '../desired/differences.ts';
+import { reportUnchanged } from '../desired/satisfied.ts';
+import { compareSource } from '../desired/source.ts';
 import { readInputText } from '../input-file.ts';
 import { installedTier } from '../installed.ts';
-import { readToken } from '../maintenance/license.ts';
-import { readChoice } from '../releases/choice.ts';
-import { findLock, findReleaseName } from '../releases/generation.ts';
-import type { Result } from '../report.ts';
+import type { Plan } from '../planning/plan.ts';
+import { findLock } from '../releases/generation.ts';
+import { withChanged, type Result } from '../report.ts';
 import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { rootProblem, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
-import { CONFIG_FOLDER, keepSources, overridingSources, SOURCES_FILE } from './keep-sources.ts';
+import { CONFIG_FOLDER, keepProxy, overridingSources, SOURCES_FILE, withMemberBundle } from './keep-sources.ts';
 
 const RESULT = record<{ kind: string }>({ kind: text });
+const ENROLLMENT = record<{ stage: string }>({ stage: text });
 
-/** Installs a release unless the host is already set up, and then runs `hypersync init` or `hypersync join`. */
+/** Brings the installation in line with the settings, and then runs `hypersync init` or `hypersync join`. */
 export async function setUp(context: Context, flags: InstallFlags, setup: Setup): Promise<number> {
-  const { environment, report, store } = context;
+  const { environment, report, settings, store } = context;
   const invitation = setup.kind === 'join' ? await readInvitation(context, setup.file) : null;
   await refuseUnsuitableHost(context, `--${setup.kind}`);
+  refuseOtherSource(context);
 
-  // The cluster decides when a member's host is upgraded, so a repeated command installs nothing.
-  if (isEnrolled(context) && installedTier(context) !== null) {
-    await refuseChanges(context, flags);
-    refuseOtherSource(context);
-    report.progress({ event: 'note', message: 'This host is already set up, so its installation stays as it is.' });
-  } else {
-    const installing = withResultAsNote(context);
-    await (invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation));
+  const stage = enrollmentStage(context);
+  const installed = await captureResult(withMemberBundle(context), (installing) => {
+    const tier = installedTier(context);
+    if (stage !== null && tier !== null) return updateMember(installing, flags, tier);
+    return invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation);
+  });
+  const changed = (await keepProxy(context)) || installed.result['changed'] === true;
+  if (settings.isDryRun === true) {
+    // The runtime may exist only in memory, so it cannot be asked.
+    const enrolls = stage === null || stage === 'joining';
+    const next = enrolls ? `hypersync ${setup.kind} would then run.` : 'This host is already set up.';
+    report.result({ ...installed.result, changed: changed || enrolls }, `${installed.text}\n${next}`);
+    return 0;
   }
-  await keepSources(context);
+  report.progress({ event: 'note', message: installed.text });
 
   const { exitCode, stdout } = await environment.runRuntime!({
     launcher: `${store.root}/bin/hypersync`,
@@ -55,38 +71,48 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
     stderr: environment.stderr,
     signal: environment.interrupted,
   });
-  const result = decode(toUtf8(stdout), RESULT);
-  if (result !== null) report.result(result as Result, '');
+  const result = decode(toUtf8(stdout), RESULT) as Result | null;
+  if (result !== null) (changed ? withChanged(report) : report).result(result, '');
   else if (report.form === 'text') environment.stdout.write(stdout);
   return exitCode;
 }
 
-/** @throws HS-1002 if a repeated command asks for another installation than the one that the host has. */
-async function refuseChanges(context: Context, { wanted = {} }: InstallFlags): Promise<void> {
-  const { settings, store } = context;
-  const { release, channel } = wanted;
-  const lock = findLock(context);
-  const labels = lock === null ? [] : [String(lock.manifest.release), await findReleaseName(context, lock)];
-  const differing = [
-    settings.tier !== null && parseTier(settings.tier) !== installedTier(context) && 'tier',
-    settings.license !== null && (await readToken(settings.license)) !== store.readLicense() && 'license',
-    release !== undefined && !labels.includes(release) && 'release',
-    channel !== undefined && channel !== readChoice(context).channel && 'channel',
-  ].filter((what) => what !== false);
-  if (differing.length === 0) return;
-  const message = `This host is already set up with another ${differing.join(' and ')}. Nothing has changed.`;
+/** Saves a member's new license or source. Its cluster decides on the tier and the release, so those are refused. */
+async function updateMember(context: Context, { yes, wanted = {} }: InstallFlags, installed: TierId): Promise<number> {
+  const { settings } = context;
+  const tier = settings.tier === null ? installed : parseTier(settings.tier);
+  // Without its lock file, the host does not know which release to stay on.
+  if (findLock(context) === null) await verifyGeneration(context, null);
+  const differences = await localDifferences(context, tier, wanted);
+  refuseChanges(differences, tier, wanted);
+  // A newer bundle is no difference, but the updater needs it.
+  if (differences.length === 0 && compareSource(context).save === null) {
+    noteUnusedLicense(context, tier);
+    return reportUnchanged(context);
+  }
+  return install({ ...context, settings: { ...settings, tier } }, { yes, wanted: installedRelease(context) });
+}
+
+/** @throws HS-1002 if a repeated command asks for another tier, release or channel than the host has. */
+function refuseChanges(differences: readonly Difference[], tier: TierId, { release, channel }: Wanted): void {
+  const values: Partial<Record<Difference, string | undefined>> = { tier, release, channel };
+  const refused = differences.filter((what) => values[what] !== undefined);
+  if (refused.length === 0) return;
+  const command = ['hypersync', 'upgrade', ...refused.flatMap((what) => [`--${what}`, values[what]!])];
+  const license = refused.includes('tier') && differences.includes('license') ? ' --license FILE' : '';
+  const message = `This host is already set up with another ${refused.join(' and ')}. Nothing has changed.`;
   throw new HyperSyncError(codes.invalidUsage, message, {
-    hint: 'Leave that out of this command. To replace the license, run hyper-install license FILE. To change the release or the channel, run hypersync upgrade start, and for the tier, run hyper-install --tier TIER on each host.',
+    hint: `A cluster changes its members one at a time. On one member, run: sudo ${command.map(shellWord).join(' ')}${license}`,
   });
 }
 
-/** @throws HS-1002 if a repeated command names a source that neither it nor a later upgrade would use. */
+/** @throws HS-1002 if the command names a source that the member's upgrades would not use. */
 function refuseOtherSource(context: Context): void {
   const keys = overridingSources(context).join(' and ');
   if (keys === '') return;
-  const message = `This host is already set up with another source: ${SOURCES_FILE} sets ${keys}. Nothing has changed.`;
+  const message = `This host’s upgrades would use another source, because ${SOURCES_FILE} sets ${keys}. Nothing has changed.`;
   throw new HyperSyncError(codes.invalidUsage, message, {
-    hint: `Leave the source out of this command. To change the source of upgrades, edit ${SOURCES_FILE}.`,
+    hint: `Leave the source out of this command. To change the source, remove ${keys} from ${SOURCES_FILE}, or correct it there.`,
   });
 }
 
@@ -115,22 +141,30 @@ async function refuseUnsuitableHost(context: Context, flag: string): Promise<voi
   refuseUnmet(rootProblem(servicesRoot(context)) === null ? codes.hostNotReady : codes.servicesRefused, lacks);
 }
 
-function isEnrolled({ environment: { fs } }: Context): boolean {
-  return namesIn(fs, CONFIG_FOLDER).some(
-    (name) =>
-      fs.stat(`${CONFIG_FOLDER}/${name}`)?.kind === 'directory' &&
-      fs.stat(`${CONFIG_FOLDER}/${name}/enrollment.json`) !== null,
-  );
+/** Returns how far this host's node has come in founding or joining a cluster, or null if the host has no node. */
+function enrollmentStage({ environment: { fs } }: Context): string | null {
+  const path = namesIn(fs, CONFIG_FOLDER)
+    .filter((name) => fs.stat(`${CONFIG_FOLDER}/${name}`)?.kind === 'directory')
+    .map((name) => `${CONFIG_FOLDER}/${name}/enrollment.json`)
+    .find((file) => fs.stat(file) !== null);
+  if (path === undefined) return null;
+  // The runtime reports a damaged file.
+  return decode(fs.readFile(path, LIMITS.configBytes), ENROLLMENT)?.stage ?? 'member';
 }
 
-/**
- * Returns a context that prints the installation's result as a note, because the command's one result is that of the
- * runtime.
- */
-function withResultAsNote(context: Context): Context {
-  const { report } = context;
-  const result = (_: Result, lines: string): void => report.progress({ event: 'note', message: lines.split('\n')[0]! });
-  return { ...context, report: { ...report, result } };
+/** Runs an installation and returns its result unprinted, because the command's one result is that of the runtime. */
+async function captureResult(
+  context: Context,
+  run: (context: Context) => Promise<number>,
+): Promise<{ readonly result: Result; readonly text: string }> {
+  const captured = Promise.withResolvers<{ result: Result; text: string }>();
+  const keep = (result: Result, lines: string): void => {
+    const [first, ...others] = lines.split('\n');
+    const saved = others.filter((line) => / is saved\b/.test(line));
+    captured.resolve({ result, text: [first, ...saved].join('\n') });
+  };
+  await run({ ...context, report: { ...context.report, result: keep } });
+  return captured.promise;
 }
 
 /**
@@ -157,8 +191,16 @@ async function installForCluster(context: Context, flags: InstallFlags, invitati
     ...(cluster.channel !== null && { channel: cluster.channel }),
     isAsked: true,
   };
+  const require = (plan: Plan): void => {
+    const differing = choiceDifferences(flags.wanted ?? {}, plan).join(' and ');
+    if (differing === '') return;
+    const runs = `release ${plan.release}, and ${plan.pinned ? 'stays on it' : `follows the channel ${plan.channel}`}`;
+    throw new HyperSyncError(codes.invalidUsage, `The cluster runs ${runs}. The settings name another ${differing}.`, {
+      hint: `Correct the ${differing} in install.yaml or the environment, or leave it out. A joining host installs the release of its cluster.`,
+    });
+  };
   return install(
     { ...context, settings: { ...settings, tier, license, isReplacement: true } },
-    { yes: flags.yes, wanted },
+    { yes: flags.yes, wanted, require },
   );
 }

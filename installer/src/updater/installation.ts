@@ -7,6 +7,7 @@ import type { WriteSession } from '@hypersync/store';
 import { prepare } from '../activation/apply.ts';
 import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
+import { installedRelease } from '../desired/differences.ts';
 import { installedTier, licenseAction } from '../installed.ts';
 import { makePlan, targetOf, type Plan } from '../planning/plan.ts';
 import { skippedLines } from '../planning/plan-text.ts';
@@ -25,7 +26,7 @@ import { findNodes } from '../nodes/find-nodes.ts';
 import { checkNode } from './check-node.ts';
 import type { Job, NodePaths } from './journal.ts';
 import { refuseRecalled } from './recalls.ts';
-import { offeredTier, releaseToKeep, withClusterLicense, withLicenseToSave } from './tier-change.ts';
+import { offeredTier, withClusterLicense, withLicenseToSave } from './tier-change.ts';
 import { ensureUnits } from './units.ts';
 import type { Installation, Prepared } from './updater.ts';
 
@@ -213,7 +214,7 @@ export class HostInstallation implements Installation {
     const tier = selector.tier === undefined ? installed : parseTier(selector.tier);
     const running = this.#running();
     const wanted = {
-      ...(selector.tier !== undefined && release === null && channel === null && releaseToKeep(this.#context)),
+      ...(selector.tier !== undefined && release === null && channel === null && installedRelease(this.#context)),
       ...(release !== null && { release }),
       ...(channel !== null && { channel }),
       ...(running !== null && { running }),

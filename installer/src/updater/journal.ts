@@ -112,6 +112,15 @@ export function upgradingUpdater(
   return null;
 }
 
+/** Lists the generations between which an unfinished upgrade moves a node, even if its updater is stopped. */
+export function generationsOfUpgrades(context: InstallationContext): readonly number[] {
+  return namesIn(context.environment.fs, folderOf(context)).flatMap((file) => {
+    const name = /^([0-9a-f]{16})\.json$/.exec(file)?.[1];
+    const job = name === undefined ? null : readEntry(context, name)?.job;
+    return job?.isEnded === false ? [job.generation, job.previous, job.equivalent].flatMap((id) => id ?? []) : [];
+  });
+}
+
 /** Returns null if the updater's record is missing, too large or damaged. */
 function readEntry(context: InstallationContext, name: string): Entry | null {
   const { fs } = context.environment;

@@ -20,7 +20,10 @@ export function watchInstaller(context: Context): () => boolean {
 /** Replaces this process, so that it needs no supervisor to start it again. The journal's lock must be free. */
 export function continueWithNewInstaller({ environment: { argv, env }, store, report }: Context): void {
   const launcher = `${store.root}/bin/hyper-install`;
-  report.progress({ event: 'note', message: `${launcher} has changed. The updater continues with that installer.` });
+  report.progress({
+    event: 'note',
+    message: `${launcher} or its source has changed. The updater continues with that installer.`,
+  });
   // The launcher would make its own directory the default root, which may be another spelling of this one.
   process.execve?.('/bin/sh', ['sh', launcher, ...argv], { ...env, HYPERSYNC_ROOT: store.root });
 }

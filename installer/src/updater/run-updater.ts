@@ -23,6 +23,7 @@ import {
   type UpdaterState,
 } from '@hypersync/base/updater';
 import { anchorOf, type Context } from '../context.ts';
+import { watchSource } from '../desired/source.ts';
 import { installedTier } from '../installed.ts';
 import { repairInstallation } from '../launchers.ts';
 import { HostInstallation } from './installation.ts';
@@ -55,7 +56,7 @@ export async function runUpdater(context: Context, flags: UpdaterFlags): Promise
   return 0;
 }
 
-/** Returns after a signal, or once the installation has another installer and no upgrade is in progress. */
+/** Returns after a signal, or once the installation has another installer or source and no upgrade is in progress. */
 async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<void> {
   const { environment, report, store } = context;
   const startTimeoutMs = 1000 * checkedTimeout(flags);
@@ -77,7 +78,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
     journal.job,
   );
   const upkeep = new Upkeep(context, recallIntervalMs, now);
-  const hasNewInstaller = watchInstaller(context);
+  const [hasNewInstaller, hasNewSource] = [watchInstaller(context), watchSource(context)];
   const offer = (selector: Selector): Promise<Offer> => upkeep.pausedFor(() => installation.offer(selector));
   const link = new NodeLink({ updater, upkeep, offer, root: store.root, log });
   report.result(
@@ -91,7 +92,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
     link.sendState();
     const isUpgrading = updater.status?.isEnded === false;
     if (isUpgrading) await upkeep.stop().then(() => upkeep.makeDue());
-    else if (!upkeep.isPaused && hasNewInstaller()) break;
+    else if (!upkeep.isPaused && (hasNewInstaller() || hasNewSource())) break;
     else upkeep.startDue();
     await delay(isUpgrading ? BUSY_STEP_MS : IDLE_STEP_MS);
   }

@@ -2,23 +2,12 @@
 import type { OfferedTier } from '@hypersync/base/updater';
 import { parseLicenseKeys, signedLicense, supersedes } from '@hypersync/entitlement';
 import { parseTier, tierCovers, TIERS } from '@hypersync/manifest';
-import type { Wanted } from '../command-line/request.ts';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { readToken } from '../maintenance/license.ts';
 import { targetOf, type Plan } from '../planning/plan.ts';
-import { readChoice } from '../releases/choice.ts';
-import { findLock } from '../releases/generation.ts';
 import type { Origin } from '../sources/origin.ts';
 import { storedCatalog } from '../sources/revocations.ts';
-
-/** Asks for the installed release, and keeps the host's pin or channel. */
-export function releaseToKeep(context: Context): Wanted {
-  const lock = findLock(context);
-  if (lock === null) return {};
-  const { channel, pin } = readChoice(context);
-  return { release: String(lock.manifest.release), ...(pin === null && { channel }) };
-}
 
 /** Describes the planned tier to the cluster, which checks its mechanism and its size against that. */
 export function offeredTier(origin: Origin, plan: Plan): OfferedTier {

@@ -1,10 +1,11 @@
 /**
- * @file What an updater does between upgrades: it fetches recalls, adopts a renewed license, and corrects units that a
- * crash has left behind.
+ * @file What an updater does between upgrades: it fetches recalls, adopts a renewed license, removes old
+ * generations, and corrects units that a crash has left behind.
  */
 import { errorFrom } from '@hypersync/base';
 import type { NodeState } from '@hypersync/base/updater';
 import type { Context } from '../context.ts';
+import { pruneWhenIdle } from '../desired/prune.ts';
 import {
   adoptLicense,
   describeWaiting,
@@ -20,6 +21,7 @@ import { upgradingUpdater } from './journal.ts';
 import { ensureUnits, lackingUnits } from './units.ts';
 
 const UNITS_INTERVAL_MS = 3000;
+const PRUNE_INTERVAL_MS = 10_000;
 const RETRY_MS = 60_000;
 /** A refresh that hangs must not keep the later ones from starting. */
 const REFRESH_TIMEOUT_MS = 120_000;
@@ -108,13 +110,19 @@ export class Upkeep {
       warn: warning('fetch recalls'),
       now,
     });
+    const pruning = new Chore({
+      run: () => pruneWhenIdle(context),
+      intervalMs: PRUNE_INTERVAL_MS,
+      warn: warning('remove old generations'),
+      now,
+    });
     this.#saving = new Chore({
       run: () => this.#saveWanted(),
       intervalMs: 0,
       warn: warning("save the cluster's license"),
       now,
     });
-    this.#chores = [units, this.#saving, ...(recallIntervalMs === 0 ? [] : [recalls])];
+    this.#chores = [units, pruning, this.#saving, ...(recallIntervalMs === 0 ? [] : [recalls])];
   }
 
   /** Receives the license that the node wants saved, or undefined if the installation has the cluster's. */

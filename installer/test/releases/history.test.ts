@@ -22,7 +22,8 @@ async function hostAfter(...versions: (string | null)[]): Promise<Host> {
 
 it('each rollback reaches other contents, and gc keeps those generations', async () => {
   const host = await hostAfter('1.1.0', null, '1.2.0', null, null);
-  expect((await host.json('prune')).json.generations).toEqual([2, 4, 5]);
+  await host.run('prune');
+  expect((await host.json('generations')).json.generations).toMatchObject([{ id: 1 }, { id: 3 }, { id: 6 }]);
   expect((await host.json('rollback')).json.generation).toBe(3);
   expect((await host.json('rollback')).json.generation).toBe(1);
   expect((await host.json('rollback')).json.error.code).toBe('HS-1611');

@@ -125,7 +125,7 @@ it('keeps the higher tier running after a downgrade, but gives it no later relea
   expect(shown).toMatchObject({ changed: false, license: { serial: 'L-2' }, successor: { serial: 'L-3', nextStep } });
   expect(await host.run('status')).toMatchObject({ code: 0, stdout: nextStep });
 
-  expect((await host.run('--tier', 'basic', '--yes')).code).toBe(0);
+  expect((await host.run('--tier', 'basic', '--channel', 'stable', '--yes')).code).toBe(0);
   expect(await savedSerial()).toBe('L-3');
 });
 

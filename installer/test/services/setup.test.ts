@@ -2,9 +2,10 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readUserFile } from '@hypersync/base';
+import { createFakeVendor } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
 import type { RuntimeRequest } from '../../src/environment.ts';
-import { writeSecret } from '../fixture.ts';
+import { contextOf, ROOT, writeSecret } from '../fixture.ts';
 import { ServiceHost } from './service-host.ts';
 
 const RESULT = { schemaVersion: 1, kind: 'enrollment', node: 'a' };
@@ -43,7 +44,6 @@ it("a repeated --init does not upgrade a member's host", async () => {
 
 it.each([
   ['tier', ['--tier', 'pro']],
-  ['license', ['--tier', 'core', '--license', writeSecret('a.b.c')]],
   ['release', ['--tier', 'core', '--release', '2']],
   ['channel', ['--tier', 'core', '--channel', 'beta']],
 ])('a repeated --init refuses another %s', async (what, flags) => {
@@ -52,7 +52,7 @@ it.each([
   await host.put('/etc/hypersync/a/enrollment.json', '{}');
   expect(await host.run('--init', ...flags)).toMatchObject({
     code: 64,
-    stderr: expect.stringContaining(`another ${what}`),
+    stderr: expect.stringMatching(`another ${what}[^]*hypersync upgrade --${what} ${flags.at(-1)}`),
   });
   expect(runs).toMatchObject([{ args: ['init', '--new-cluster', '--output=text'] }]);
 });
@@ -61,19 +61,50 @@ it.each([
   ['registry: https://one.example/', ['--registry', 'https://one.example'], null],
   ['registry: https://one.example/', ['--registry', 'https://two.example'], 'registry'],
   ['offline: bundle.tgz', ['--offline', '/tmp/same.tgz'], null],
-  ['offline: bundle.tgz', ['--offline', '/tmp/other.tgz'], 'offline'],
+  ['offline: /tmp/same.tgz', ['--offline', '/tmp/other.tgz'], 'offline'],
   ['offline: bundle.tgz', ['--registry', 'https://one.example'], 'offline'],
 ])('a repeated --init on a host with "%s" uses or refuses %j', async (saved, flags, key) => {
   const { host } = await createHost();
   await host.run('--tier', 'core', '--init');
   await host.put('/etc/hypersync/a/enrollment.json', '{}');
+  await host.run('bundle', '--out', '/tmp/same.tgz');
   await host.put('/etc/hypersync/install.yaml', `${saved}\n`);
-  for (const path of ['/etc/hypersync/bundle.tgz', '/tmp/same.tgz']) await host.put(path, 'one');
   await host.put('/tmp/other.tgz', 'two');
   // The settings are read from the real disk, which has no install.yaml.
   expect(await host.run('--init', '--config', writeSecret('{}'), ...flags)).toMatchObject(
     key === null ? { code: 0 } : { code: 64, stderr: expect.stringContaining(`install.yaml sets ${key}.`) },
   );
+});
+
+it("a repeated --init saves a renewed license and a newer bundle, and keeps the member's release", async () => {
+  const host = new ServiceHost(await createFakeVendor({ mechanisms: ['gossip', 'raft'], tiers: ['basic'] }));
+  const stdout = JSON.stringify({ ...RESULT, changed: false });
+  await host.put('/run/systemd/system/.keep', '');
+  host.overrides = {
+    runProgram: async () => ({ ok: true, output: '' }),
+    runRuntime: async () => ({ exitCode: 0, stdout }),
+  };
+  const provision = async (token: string) => {
+    const flags = ['--tier', 'basic', '--license', writeSecret(token)];
+    await host.run('bundle', ...flags, '--out', '/tmp/bundle.tgz');
+    const { json } = await host.json(...flags, '--offline', '/tmp/bundle.tgz', '--init');
+    return json.changed ?? json.error.message;
+  };
+  const [first, renewed] = [await host.vendor.license('basic'), await host.vendor.license('basic', { serial: 'NEW' })];
+  expect(await provision(first)).toBe(true);
+  await host.put('/etc/hypersync/a/enrollment.json', '{"stage":"member"}');
+  expect([await provision(first), await provision(renewed), await provision(renewed)]).toEqual([false, true, false]);
+  expect(host.read(`${ROOT}/license/license.jwt`)).toBe(`${renewed}\n`);
+
+  // The old file stays valid once the host has its successor.
+  const next = await host.vendor.license('basic', { serial: 'NEXT', sequence: 2 });
+  host.vendor.successors.push([renewed, next]);
+  await host.vendor.addPlugin('raft', '1.1.0');
+  host.vendor.publish();
+  expect([await provision(renewed), await provision(renewed), host.current]).toEqual([true, false, 'generations/1']);
+  expect(host.read(`${ROOT}/license/license.jwt`)).toBe(`${next}\n`);
+  expect((await host.json('--init', '--license', writeSecret(renewed))).stderr).not.toContain('signed catalog');
+  expect((await host.run('upgrade')).stderr).toMatch(/from \/etc\/hypersync\/bundle.tgz\n.*release 2/);
 });
 
 it('--init saves the registry, its token and the proxy for the updater', async () => {
@@ -82,6 +113,7 @@ it('--init saves the registry, its token and the proxy for the updater', async (
   using folder = mkdtempDisposableSync(join(tmpdir(), 'setup-'));
   const token = join(folder.path, 'token');
   writeFileSync(token, 'secret', { mode: 0o600 });
+  await host.put(token, 'secret');
   const { code, stderr } = await host.run(
     '--tier',
     'core',
@@ -92,13 +124,14 @@ it('--init saves the registry, its token and the proxy for the updater', async (
     token,
   );
   expect(code, stderr).toBe(0);
-  expect(host.read('/etc/hypersync/install.yaml')).toBe(
-    'registry: "https://mirror.example"\ntoken_file: "registry.token"\n',
-  );
+  expect((await contextOf(host)).settings).toMatchObject({
+    registry: 'https://mirror.example',
+    tokenFile: `${ROOT}/source/token`,
+  });
   expect(host.read('/etc/hypersync/updater.env')).toBe("HTTPS_PROXY='http://proxy.example:3128'\n");
-  expect(host.read('/etc/hypersync/registry.token')).toBe('secret');
-  for (const name of ['registry.token', 'updater.env'])
-    expect(host.disk.stat(`/etc/hypersync/${name}`)!.mode & 0o777).toBe(0o600);
+  expect(host.read(`${ROOT}/source/token`)).toBe('secret');
+  for (const path of [`${ROOT}/source/token`, '/etc/hypersync/updater.env'])
+    expect(host.disk.stat(path)!.mode & 0o777).toBe(0o600);
 });
 
 it.each([

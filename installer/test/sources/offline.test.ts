@@ -113,7 +113,7 @@ describe('a host without a network', () => {
     await bundled();
     const common = ['--tier', 'pro', '--license', license, '--offline', FILE];
     expect(await isolated.json('plan', ...common, '--out', '/tmp/plan.json')).toMatchObject({
-      json: { pending: true },
+      json: { changed: true },
     });
     expect((await isolated.json('doctor', ...common)).json.findings).toContainEqual(
       expect.objectContaining({

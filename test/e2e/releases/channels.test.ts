@@ -10,7 +10,7 @@ test('a release to one channel changes nothing for the others', async () => {
   const license = await world.license('Globex');
   const [stable, beta] = [await world.installed(license), await world.installed(license)];
   await world.release('raft', '1.1.0', '--channel', 'beta', '--name', 'next');
-  expect(await stable.ok('plan')).toMatchObject({ release: 1, pending: false });
+  expect(await stable.ok('plan')).toMatchObject({ release: 1, changed: false });
   expect(await beta.errorOf('upgrade', '--channel', 'betta')).toBe('HS-1622');
   expect(await beta.upgrade('--channel', 'beta')).toBe(2);
   // A license that is issued now must not demand the number of the beta.

@@ -221,7 +221,7 @@ test('a host waits before a required step with a recalled package, also if it na
   const refusal = { code: 78, stderr: expect.stringContaining('waits until the vendor corrects a required step') };
   expect(await host.run('upgrade', '--release', '3', '--yes')).toMatchObject(refusal);
   const license = await world.license('Globex');
-  expect(await host.run('--tier', 'basic', '--license', license, '--yes')).toMatchObject(refusal);
+  expect(await host.run('--tier', 'basic', '--channel', 'stable', '--license', license)).toMatchObject(refusal);
 });
 
 test('a host that joins after a rollback by hand declines what the others have gone back from', async () => {

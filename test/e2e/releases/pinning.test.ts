@@ -39,7 +39,8 @@ test('a host installs an older release by name or number, and stays on it', asyn
   expect(await host.ok('status')).toMatchObject({ pin: 1 });
   expect(await host.upgrade('--channel', 'stable')).toBe(4);
   // Pinning the installed release needs no new generation, now or when stable moves on.
-  expect(await host.ok('upgrade', '--release', '4')).toMatchObject({ changed: false, pinned: true });
+  const before = (await host.ok('generations')).current;
+  expect(await host.ok('upgrade', '--release', '4')).toMatchObject({ changed: true, generation: before, pinned: true });
   await world.release('raft', '1.2.0');
   expect(await host.ok('upgrade')).toMatchObject({ release: 4, changed: false });
   expect((await host.ok('uninstall', '--yes')).kept).toEqual([]);
@@ -83,7 +84,7 @@ test('after a rollback, upgrade offers the release again only if asked', async (
   await host.ok('rollback');
   expect(await host.ok('plan')).toMatchObject({
     release: 1,
-    pending: false,
+    changed: false,
     warnings: [expect.stringContaining('rolled back')],
   });
   expect(await host.upgrade()).toBe(1);
@@ -137,7 +138,7 @@ test('a retired release stays on its hosts, and cannot be installed', async () =
   expect(await world.host().errorOf('--tier', 'core', '--release', 'one')).toBe('HS-1621');
   expect(await host.ok('plan')).toMatchObject({
     release: 2,
-    pending: false,
+    changed: false,
     warnings: [expect.stringContaining('retired')],
   });
 

@@ -17,17 +17,17 @@ export interface Collected {
 }
 
 /**
- * Removes all generations except `current`, the generations in use (attack C07) and `keep` others, and then all
- * unreferenced trees. The others are chosen from `preferred` first, and then from the newest healthy generations that
- * are older than `current`. Generations are removed before trees, each in one atomic step, so no visible generation
- * ever lacks a tree.
+ * Removes all generations except `current`, the generations in use (attack C07), the `needed` ones and `keep` others,
+ * and then all unreferenced trees. The others are chosen from `preferred` first, and then from the newest healthy
+ * generations that are older than `current`. Generations are removed before trees, each in one atomic step, so no
+ * visible generation ever lacks a tree.
  */
 export async function collectGarbage(
   context: TransactionContext,
   locks: LockFiles,
   keep: number,
   isHealthy: (generation: number) => boolean,
-  preferred: readonly number[],
+  { preferred, needed }: Readonly<Record<'preferred' | 'needed', readonly number[]>>,
 ): Promise<Collected> {
   const { fs, layout } = context;
   const current = readCurrent(fs, layout);
@@ -35,7 +35,7 @@ export async function collectGarbage(
   const isRollbackTarget = (id: number): boolean => (current === null || id < current) && isHealthy(id);
   const rank = (id: number): number => preferred.toReversed().indexOf(id);
   const others = ids
-    .filter((id) => id !== current)
+    .filter((id) => id !== current && !needed.includes(id))
     .toSorted((a, b) => rank(a) - rank(b) || Number(isRollbackTarget(a)) - Number(isRollbackTarget(b)) || a - b);
   const held = others
     .slice(0, Math.max(0, others.length - keep))

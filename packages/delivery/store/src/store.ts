@@ -93,6 +93,8 @@ export interface Store {
    * @throws HS-1502 if `gc` is removing the generation.
    */
   use(generation: number): () => void;
+  /** Checks whether a process uses a generation. The check itself locks an unused one for a moment. */
+  isInUse(generation: number): boolean;
   /** Checks whether the root holds an installation, even a damaged or unfinished one. */
   isInstallation(): boolean;
   /** Checks whether a command holds the installation lock. The check itself holds it for a moment. */
@@ -162,9 +164,9 @@ export interface WriteSession {
   ): Promise<void>;
   /**
    * Removes old generations, and then all unreferenced trees. It keeps the current generation, the generations in use,
-   * and `keep` others, which it takes from `preferred` first.
+   * those in `needed`, and `keep` others, which it takes from `preferred` first.
    */
-  collectGarbage(keep: number, preferred?: readonly number[]): Promise<Collected>;
+  collectGarbage(keep: number, preferred?: readonly number[], needed?: readonly number[]): Promise<Collected>;
 }
 
 /** The options of {@link openStore}. */
@@ -196,6 +198,11 @@ export function openStore(options: StoreOptions): Store {
       const release = locks.acquire(layout.use(generation), 'shared');
       if (release !== null) return release;
       throw new HyperSyncError(codes.installationLocked, `Generation ${generation} in ${root} is being removed.`);
+    },
+    isInUse: (generation) => {
+      const release = locks.acquire(layout.use(generation), 'exclusive');
+      release?.();
+      return release === null;
     },
     isInstallation: () => isInstallation(fs, layout),
     isLocked: () => isRunning(fs, layout, locks),
@@ -307,11 +314,11 @@ function sessionOf(
       withWriteErrors('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
     selectInstaller: (launcher, updates) =>
       withWriteErrors('Switching installers', () => selectInstaller(fs, layout, launcher, updates)),
-    collectGarbage: (keep, preferred = []) => {
+    collectGarbage: (keep, preferred = [], needed = []) => {
       const isHealthy = (id: number): boolean =>
         readHealth(fs, layout, id).health !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
       return withWriteErrors(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
-        collectGarbage(context, locks, keep, isHealthy, preferred),
+        collectGarbage(context, locks, keep, isHealthy, { preferred, needed }),
       );
     },
   };

@@ -28,6 +28,7 @@ const ownEntries = (layout: Layout): readonly (readonly [folder: string, names: 
   [layout.partial, /./],
   [layout.trust, /\.json$/],
   [layout.license, /^(license|displaced)\.jwt$/],
+  [`${layout.root}/source`, /^(source\.json|ca\.crt|token|bundle\.tgz)$/],
   [layout.receipts, TEMPORARY],
   [layout.installer, COPY_NAME],
   [layout.bin, /^(hypersync|hyper-install|nodejs)$/],

@@ -1,6 +1,7 @@
 /** @file A PRO host that follows a channel, and what its operator expects of upgrades and rollbacks. */
 import { hasJoined, releaseFor } from '@hypersync/manifest';
 import { expect } from 'vitest';
+import { ROOT } from '../../../../installer/test/fixture.ts';
 import type { Customer } from '../world.ts';
 import { changedKeys, type Observation } from './observe.ts';
 
@@ -85,6 +86,9 @@ export class Operator {
 
   async rollBack(seen: Observation): Promise<void> {
     if (this.#previous === null || seen.channels[this.#channel] === undefined) return;
+    // A repair adds a generation that runs the same, which the rollback must pass over.
+    this.#host.file(`${ROOT}/${this.#host.current}/seal.json`, '{}');
+    await this.#host.run('upgrade', '--yes');
     const { release } = await this.#host.ok('rollback', '--yes');
     expect(
       runs(seen, release) === runs(seen, this.#previous),

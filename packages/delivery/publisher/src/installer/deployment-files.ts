@@ -12,6 +12,7 @@ import { manualPlaces, readManual } from '../manual/pages.ts';
 export const DEPLOYMENT_FILES = [
   'README.md',
   '*.sh',
+  'ansible/hypersync.yml',
   'generated/*.mjs',
   'cloud/{README.md,.gitignore}',
   'cloud/{aws,azure}/{main,variables,network,stores,members}.tf',
