@@ -44,7 +44,7 @@ services:
       HYPERSYNC_CHANNEL: ${HYPERSYNC_CHANNEL:-}
       HYPERSYNC_LICENSE: ${HYPERSYNC_LICENSE:-}
       HYPERSYNC_ALLOW_LOSS: ${HYPERSYNC_ALLOW_LOSS:-false}
-    volumes:
+    volumes: &installer-volumes
       - installation:/var/lib/hypersync
       - license:/license:ro
       # The installer refuses a change after which one of these nodes could not start.
@@ -52,6 +52,14 @@ services:
       - n2:/var/lib/hypersync-nodes/n2:ro
       - n3:/var/lib/hypersync-nodes/n3:ro
       - n4:/var/lib/hypersync-nodes/n4:ro
+  # Saves a renewed license when the vendor has published one. The nodes notice it without a restart.
+  watch-license:
+    <<: *hardened
+    command: [hypersync-compose, watch-license]
+    depends_on: { install: { condition: service_completed_successfully } }
+    restart: unless-stopped
+    env_file: [{ path: .env, required: false }]
+    volumes: *installer-volumes
   identities:
     <<: *files
     command: [hypersync-compose, identities, "${HYPERSYNC_MECHANISM:-simple-bft}"]

@@ -71,6 +71,13 @@ install_release() {
     # A blank host of an existing cluster may replace a member, which an expired license allows.
     [ -z "$shared" ] || export HYPERSYNC_REPLACEMENT=true
   fi
+  # A change of tier alone keeps the release.
+  kept=$(records | awk -F : -v rest=",${wanted#*,}" 'substr($2, index($2, ",")) == rest' | tail -n 1 | cut -d : -f 3)
+  if [ -z "$shared$release" ] && [ -n "$kept" ] && [ -z "$(recorded "$wanted" 1)" ]; then
+    install_exactly "$kept" && return || status=$?
+    case $status in 65 | 81) echo "Another tier keeps release $kept. To install the newest release, also set a new revision." >&2 ;; esac
+    return "$status"
+  fi
   if [ -n "$shared" ]; then
     status=0
     install_exactly "$shared" || status=$?

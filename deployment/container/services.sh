@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands of the services in compose.yaml. The image has this script as hypersync-compose.
+# The commands of the services in compose.yaml, and of the chart's container license. The image has this script as hypersync-compose.
 set -eu
 image_user=10001
 cluster=/project/cluster
@@ -23,6 +23,36 @@ install_shared() {
   if [ -n "$before" ] && [ "$before" != "$(cat "$deployed")" ]; then
     echo "Running nodes keep $before, until deploy.sh --compose restarts them one at a time."
   fi
+}
+
+installer_license() { node /opt/hyper-install/hyper-install.mjs license "$@" --root "$HYPERSYNC_ROOT" 2>&1; }
+
+# watch_license [FILE]: saves the successor of the saved license once it starts, and the license in FILE when that changes.
+watch_license() {
+  unset HYPERSYNC_LICENSE HYPERSYNC_RELEASE HYPERSYNC_CHANNEL
+  saved=$HYPERSYNC_ROOT/license/license.jwt
+  seen=$(cat "${1:-}" 2>/dev/null || true)
+  reported='' left=0
+  while :; do
+    text=$reported
+    given=$(cat "${1:-}" 2>/dev/null || true)
+    if [ "$given" != "$seen" ]; then
+      # The second attempt fetches the license keys, which the vendor may have changed. If the source is out of reach
+      # (69) or the installation is locked (75), the file is tried again.
+      status=0
+      text=$(installer_license "$1") || text=$(installer_license "$1" --refresh) || status=$?
+      case $status in 69 | 75) ;; *) seen=$given ;; esac
+    fi
+    if [ "$left" -le 0 ] && [ -e "$saved" ]; then
+      # A successor that was fetched ahead of time starts even if the source is out of reach by then.
+      text=$(installer_license --refresh) || installer_license "$saved" >/dev/null || true
+      left=${HYPERSYNC_LICENSE_CHECK_SECONDS:-900}
+    fi
+    [ "$text" = "$reported" ] || printf '%s\n' "$text"
+    reported=$text left=$((left - 5))
+    sleep 5 &
+    wait "$!"
+  done
 }
 
 # create_identities MECHANISM: does nothing if ./cluster has any. An interrupted run is completed with the same keys.
@@ -115,6 +145,10 @@ renew_certificates() {
 case ${1:-} in
   license) copy_license ;;
   install) install_shared ;;
+  watch-license)
+    trap 'exit 0' TERM INT
+    watch_license "${2:-}"
+    ;;
   identities)
     create_identities "$2"
     renew_certificates
@@ -149,7 +183,7 @@ case ${1:-} in
       ask(https, () => ask(http, () => process.exit(1)))"
     ;;
   *)
-    echo "Usage: hypersync-compose license | install | identities MECHANISM | renew | client NAME ROLE | node NAME COMMAND... | ready" >&2
+    echo "Usage: hypersync-compose license | install | watch-license [FILE] | identities MECHANISM | renew | client NAME ROLE | node NAME COMMAND... | ready" >&2
     exit 64
     ;;
 esac

@@ -58,17 +58,19 @@ function roleOf(service, services, views) {
 // src/https.ts
 var HttpError = class extends Error {
 	status;
+	problem;
 	constructor(status, body) {
-		super(messageIn(body) ?? `The server answered with status ${status}.`);
+		const problem = problemIn(body);
+		super(problem.detail ?? problem.message ?? `The server answered with status ${status}.`);
 		this.status = status;
+		this.problem = problem;
 	}
 };
-function messageIn(body) {
+function problemIn(body) {
 	try {
-		const { message, detail } = JSON.parse(body);
-		return detail ?? message;
+		return { ...JSON.parse(body) };
 	} catch {
-		return;
+		return {};
 	}
 }
 // src/report.ts

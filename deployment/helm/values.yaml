@@ -11,7 +11,7 @@ fullnameOverride: ""
 # and three are enough for raft in the other tiers.
 replicas: 4
 
-# The tier to install on each node. A new revision number starts a rolling upgrade to the newest release.
+# The tier to install on each node. Another tier keeps the release, and a new revision number upgrades to the newest one.
 tier: CORE
 revision: 1
 
@@ -25,6 +25,7 @@ channel: ""
 allowLoss: false
 
 # The license, as in --set-file license=license.jwt, or the name of a Secret with license.jwt. CORE needs neither.
+# A new license restarts no pod, and the vendor's renewals arrive by themselves.
 license: ""
 licenseSecret: ""
 

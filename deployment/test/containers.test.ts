@@ -96,6 +96,16 @@ describe('install.sh', () => {
     expect(run({ HYPERSYNC_REVISION: '2' })).toEqual([0, 'rollback --to 20 --root ROOT']);
   });
 
+  it('keeps the release when only the tier changes, also after a failed attempt', () => {
+    run();
+    writeFileSync(join(box, 'generations/10/lock.json'), '{"manifest":{"release":4,"role":"tier-qm-venture"}}');
+    const call = '--tier Basic --release 4 --channel stable --root ROOT';
+    expect(run()).toEqual([0, 'verify --root ROOT']);
+    expect(run({ HYPERSYNC_TIER: 'Basic', FAKE_EXIT: '69' })[0]).toBe(69);
+    expect(run({ HYPERSYNC_TIER: 'Basic' })).toEqual([0, call]);
+    expect(run({ HYPERSYNC_TIER: 'PRO', HYPERSYNC_REVISION: '2' })).toEqual([0, '--tier PRO --root ROOT']);
+  });
+
   it('installs a release and follows a channel if it has both', () => {
     const env = { HYPERSYNC_RELEASE: '2', HYPERSYNC_CHANNEL: 'beta' };
     expect(run(env)).toEqual([0, '--tier QM Venture --release 2 --channel beta --root ROOT']);

@@ -68,12 +68,14 @@ it('restores a backup into a smaller Raft cluster, with a license that only its 
     sed -i '/^  n4:/,+4d; /- n4:/d' compose.yaml
     sed -i '/id: n4/d; s/simple-bft/raft\\n    config: ${JSON.stringify(SLOW_RAFT)}/' cluster/n?/node.yaml
     install -o 1234 -m 600 ../../license.jwt license/
-    echo HYPERSYNC_TIER=Basic >.env
+    printf 'HYPERSYNC_TIER=Basic\\nHYPERSYNC_LICENSE_CHECK_SECONDS=20\\n' >.env
     ${commandsOf('From a backup')}`);
   expect(await hypersync('n3', 'read greeting')).toContain('hello');
 });
 
 it('upgrades the release and the image, and rolls both back without a registry', async () => {
+  // A later test expects this renewal.
+  await engine.vendor.workspace.publish('license', 'renew', '--customer', 'Customer', '--serial', 'renewed');
   await engine.publishRelease();
   await engine.tagImage('hypersync:next');
   await using workload = await startWorkload();
@@ -87,6 +89,10 @@ it('upgrades the release and the image, and rolls both back without a registry',
   expect(await hypersync('n1', 'status')).toContain('release 1 on "n1", "n2", "n3"');
   expect(await inspect('{{.Config.Image}}')).toBe(onEveryNode(IMAGE));
   expect((await workload.finish()).longestGapSeconds).toBeLessThan(30);
+});
+
+it('has taken the renewed license by itself', async () => {
+  await engine.until('docker exec hypersync-n1-1 hypersync license | grep renewed');
 });
 
 it('stops a bad change at the node that is down, and restores the installation', async () => {

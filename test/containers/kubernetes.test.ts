@@ -177,6 +177,7 @@ scenario('a single member under Kustomize', () => {
     endpointSlices: true,
     tier: 'Basic',
     licenseSecret: 'license',
+    extraEnv: [{ name: 'HYPERSYNC_LICENSE_CHECK_SECONDS', value: '15' }],
     rollout: { allowDowntime: true },
     backups: { to: '/backups/shop' },
     extraVolumes: [{ name: 'backups', persistentVolumeClaim: { claimName: 'backups' } }],
@@ -215,6 +216,29 @@ scenario('a single member under Kustomize', () => {
     expect(await release.inPod(0, 'read color')).toBe('blue');
   });
 
+  step('refuses a damaged license, and takes a new one and its renewal without a restart', async () => {
+    const before = [await release.pods(), await release.pods('.status.containerStatuses[*].restartCount')];
+    const { workspace } = cluster.vendor;
+    const give = (file: string) =>
+      release.run(
+        `kubectl create secret generic license --from-file=license.jwt=${file} --dry-run=client -o yaml | kubectl replace -f -`,
+      );
+    const untilUsed = (serial: string) =>
+      release.until(`kubectl exec hypersync-0 -- hypersync license | grep ${serial}`);
+    const token = await cluster.vendor.license('Basic', '--serial', 'given');
+    cluster.write('damaged.jwt', token.slice(0, -20));
+    await give('damaged.jwt');
+    await release.untilRolloutSays('The license in the Secret license is refused');
+
+    cluster.write('given.jwt', token);
+    await give('given.jwt');
+    await untilUsed('given');
+    await release.untilRolloutSays('Every pod is current');
+    await workspace.publish('license', 'renew', 'given', '--serial', 'renewed');
+    await untilUsed('renewed');
+    expect([await release.pods(), await release.pods('.status.containerStatuses[*].restartCount')]).toEqual(before);
+  });
+
   step('replaces no pod for a bad image, rolls out a good one with a policy, and goes back', async () => {
     await release.inPod(0, 'propose color red');
     const before = await release.pods();
@@ -240,6 +264,8 @@ scenario('a single member under Kustomize', () => {
     await release.inPod(0, 'propose sealed/color blue');
     // Neither of the new pods has restored the backup again.
     expect(await release.inPod(0, 'read color')).toBe('red');
+    // The Secret still holds the license that was renewed.
+    expect(await release.inPod(0, 'license')).toContain('renewed');
     await release.run('kubectl delete namespace ours --wait=false');
   });
 });

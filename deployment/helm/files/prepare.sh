@@ -35,7 +35,7 @@ else
     echo "error: With your own identitiesSecret, config and mechanism belong in its node.yaml files." >&2
     exit 78
   fi
-  for file in node.yaml /license/license.jwt; do [ ! -e "$file" ] || cat "$file"; done | sha256sum | cut -c 1-64 >digest
+  { [ ! -e node.yaml ] || cat node.yaml; } | sha256sum | cut -c 1-64 >digest
 fi
 
 # configure.mjs writes a node.yaml if the Secret has none.

@@ -5,6 +5,10 @@
 {{- fail "The name must start with a letter, and have at most 52 characters and no dot. Set fullnameOverride." }}
 {{- end }}
 {{- if and .Values.license .Values.licenseSecret }}{{ fail "Set either license or licenseSecret." }}{{ end }}
+{{- $license := .Values.license | default "" | trim }}
+{{- if and (regexMatch "^eyJ[\\w.-]{200,}$" $license) (not (regexMatch "\\.[\\w-]{86}$" $license)) }}
+{{- fail "The value license is not a complete license. Get the file from your vendor again." }}
+{{- end }}
 {{- if and .Values.restore.backup (not (or .Values.restore.from .Values.backups.to)) }}{{ fail "restore.backup needs restore.from or backups.to." }}{{ end }}
 {{- if and .Values.restore.backup (not .Values.rollout.job) }}{{ fail "restore.backup needs rollout.job." }}{{ end }}
 {{- range $place := list .Values.backups.to .Values.restore.from | compact }}

@@ -61,6 +61,11 @@ envFrom: {{ toJson . }}
 {{- if include "hypersync.licenseSecret" . }}
 - { name: HYPERSYNC_LICENSE, value: /license/license.jwt }
 {{- end }}
+{{- include "hypersync.sourceEnv" . }}
+{{- end }}
+
+{{/* Where the installer finds the vendor's files. */}}
+{{- define "hypersync.sourceEnv" -}}
 {{- with .Values.install }}
 {{- $files := dict "HYPERSYNC_CA" (and .ca "/settings/files/extra-ca.crt") "HYPERSYNC_TOKEN_FILE" (and .tokenSecret "/mirror/token") }}
 {{- range $name, $value := merge $files (dict "HYPERSYNC_REGISTRY" .registry "HYPERSYNC_OFFLINE" .offline "HTTPS_PROXY" .proxy "NO_PROXY" .noProxy) }}
@@ -69,6 +74,22 @@ envFrom: {{ toJson . }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The mounts of the containers that change the installation. */}}
+{{- define "hypersync.installMounts" -}}
+volumeMounts:
+  - { name: installation, mountPath: /var/lib/hypersync }
+  # The installer refuses a change with which a node that it finds here could not start.
+  - { name: data, mountPath: /var/lib/hypersync-nodes/node, readOnly: true }
+  - { name: tmp, mountPath: /tmp }
+  {{- if include "hypersync.licenseSecret" . }}
+  - { name: license, mountPath: /license, readOnly: true }
+  {{- end }}
+  {{- if .Values.install.tokenSecret }}
+  - { name: mirror, mountPath: /mirror, readOnly: true }
+  {{- end }}
+  {{- include "hypersync.sharedMounts" . | nindent 2 }}
 {{- end }}
 
 {{- define "hypersync.nodeEnv" -}}

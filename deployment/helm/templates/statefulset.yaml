@@ -72,27 +72,13 @@ spec:
             - { name: chart-files, mountPath: /files, readOnly: true }
             - { name: settings, mountPath: /settings }
             - { name: data, mountPath: /var/lib/hypersync-node, readOnly: true }
-            {{- if $license }}
-            - { name: license, mountPath: /license, readOnly: true }
-            {{- end }}
         - name: install
           {{- include "hypersync.container" . | nindent 10 }}
           command: [hypersync-install]
           {{- include "hypersync.env" (list . (include "hypersync.installEnv" .)) | nindent 10 }}
           # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
           resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - { name: installation, mountPath: /var/lib/hypersync }
-            # The installer refuses a change with which a node that it finds here could not start.
-            - { name: data, mountPath: /var/lib/hypersync-nodes/node, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
-            {{- if $license }}
-            - { name: license, mountPath: /license, readOnly: true }
-            {{- end }}
-            {{- if .Values.install.tokenSecret }}
-            - { name: mirror, mountPath: /mirror, readOnly: true }
-            {{- end }}
-            {{- include "hypersync.sharedMounts" . | nindent 12 }}
+          {{- include "hypersync.installMounts" . | nindent 10 }}
       containers:
         - name: node
           {{- include "hypersync.container" . | nindent 10 }}
@@ -143,6 +129,17 @@ spec:
           command: [sh, /settings/copy-identity.sh, /settings/identities, {{ quote $certificates }}, /etc/hypersync, "2"]
           {{- include "hypersync.identityContainer" . | nindent 10 }}
             - { name: settings, mountPath: /settings, readOnly: true }
+        {{- if $license }}
+        # Saves the license's successor when the vendor has published one. The node notices it without a restart.
+        - name: license
+          {{- include "hypersync.container" . | nindent 10 }}
+          command: [sh, /settings/watch-license.sh]
+          {{- include "hypersync.env" (list . (include "hypersync.sourceEnv" .)) | nindent 10 }}
+          resources:
+            requests: { cpu: 5m, memory: 16Mi }
+            limits: { cpu: 500m, memory: 512Mi }
+          {{- include "hypersync.installMounts" . | nindent 10 }}
+        {{- end }}
         {{- with .Values.backups }}
         {{- if .to }}
         - name: backups

@@ -261,6 +261,7 @@ describe('the Helm chart', () => {
   });
 
   it.each([
+    [{ license: `eyJ.${'a'.repeat(200)}.${'b'.repeat(66)}\n` }, 'not a complete license'],
     [{ license: 'a', licenseSecret: 'b' }, 'either license'],
     [{ backups: { to: '/tmp/backups' } }, 'extraVolumeMounts'],
     [{ restore: { backup: 'a' } }, 'restore.from'],

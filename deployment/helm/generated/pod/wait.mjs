@@ -9,9 +9,12 @@ import { checkServerIdentity } from "node:tls";
 // src/https.ts
 var HttpError = class extends Error {
 	status;
+	problem;
 	constructor(status, body) {
-		super(messageIn(body) ?? `The server answered with status ${status}.`);
+		const problem = problemIn(body);
+		super(problem.detail ?? problem.message ?? `The server answered with status ${status}.`);
 		this.status = status;
+		this.problem = problem;
 	}
 };
 async function requestJson(options, body) {
@@ -25,12 +28,11 @@ async function requestJson(options, body) {
 function messageOf(thrown) {
 	return thrown instanceof Error ? thrown.message : String(thrown);
 }
-function messageIn(body) {
+function problemIn(body) {
 	try {
-		const { message, detail } = JSON.parse(body);
-		return detail ?? message;
+		return { ...JSON.parse(body) };
 	} catch {
-		return;
+		return {};
 	}
 }
 // ../../base/src/platform/server-identity.ts

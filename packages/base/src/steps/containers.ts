@@ -57,7 +57,7 @@ export function composeSteps(node: string): Steps {
     issueClient: client('NAME'),
     renewLicense: `run ${license}`,
     changeTier: (tier, licenseFile) =>
-      `run deploy.sh --compose PROJECT --tier ${shellWord(tier)}${licenseFile === undefined ? '' : ` --license ${licenseFile}`}`,
+      `run ${licenseFile === undefined ? '' : `cp ${licenseFile} PROJECT/license/license.jwt && `}deploy.sh --compose PROJECT --tier ${shellWord(tier)}`,
     inspect: `run docker compose logs ${node} to see whether the node runs, or what it waits for`,
     start: (name) => `run ${up} --no-deps ${name}`,
     enable: (setting) => `set ${setting}: true in cluster/${node}/node.yaml, and run docker compose restart ${node}`,

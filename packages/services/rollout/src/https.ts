@@ -2,13 +2,24 @@ import type { IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 
+/** The fields of an error response of the Kubernetes API or of a node. */
+interface Problem {
+  readonly message?: string;
+  readonly detail?: string;
+  readonly hint?: string;
+  readonly details?: { readonly reason?: string };
+}
+
 /** A response with a status other than 2xx. */
 export class HttpError extends Error {
   readonly status: number;
+  readonly problem: Problem;
 
   constructor(status: number, body: string) {
-    super(messageIn(body) ?? `The server answered with status ${status}.`);
+    const problem = problemIn(body);
+    super(problem.detail ?? problem.message ?? `The server answered with status ${status}.`);
     this.status = status;
+    this.problem = problem;
   }
 }
 
@@ -29,13 +40,11 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
-/** Returns the message in an error response of the Kubernetes API or of a node. */
-function messageIn(body: string): string | undefined {
+function problemIn(body: string): Problem {
   try {
-    const { message, detail } = JSON.parse(body) as { readonly message?: string; readonly detail?: string };
-    return detail ?? message;
+    return { ...(JSON.parse(body) as Problem) };
   } catch {
-    // The body is not a JSON object, so the error names only the status.
-    return undefined;
+    // The body is not JSON, so the error names only the status.
+    return {};
   }
 }

@@ -2,6 +2,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { accessList, Issuer, publicKeyInfo, renewAuthority, revokedIn, withoutMembers } from './issuer.ts';
 import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
+import type { SecretLicense } from './license.ts';
 import { labelsOf, sha256, type Member, type Settings } from './record.ts';
 
 /** A pod's TLS files, in PEM. */
@@ -22,6 +23,8 @@ export interface Identity {
 /** The identities of all pods. */
 export interface Identities {
   readonly byPod: ReadonlyMap<string, Identity>;
+  /** Null if the chart has no license. */
+  readonly license: SecretLicense | null;
   /** A digest that changes whenever one of the pods' files does. */
   readonly version: string;
   /** The pods that have generated keys, including those that are gone. */
@@ -57,7 +60,8 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
   const { pods } = request;
   const { name, identitiesSecret, licenseSecret } = settings;
   const provided = await findSecret(identitiesSecret);
-  const license = licenseSecret === '' ? null : await findSecret(licenseSecret);
+  const encoded = licenseSecret === '' ? null : ((await findSecret(licenseSecret))?.data?.['license.jwt'] ?? '');
+  const license = encoded === null ? null : { secret: licenseSecret, bytes: Buffer.from(encoded, 'base64') };
   const issued = settings.usesCertManager ? await readIssued(pods) : {};
   const isProvided = !settings.mayGenerate || provided?.data?.[`${name}-0.node.yaml`] !== undefined;
   const { secret = {}, access = {} } = (isProvided ? null : await generate(settings, request, issued)) ?? {};
@@ -69,15 +73,15 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
       (one) => files[`${id}.${one}`],
     );
     if (!ca || !cert || !key || !signing) continue;
-    const readAtStart = [isProvided ? provided?.data?.[`${id}.node.yaml`] : '', license?.data?.['license.jwt']];
+    const readAtStart = (isProvided ? provided?.data?.[`${id}.node.yaml`] : undefined) ?? '';
     byPod.set(id, {
       member: { id, address: `${id}.${name}-peers:7000`, weight: 1, publicKey: publicKeyOf(id, signing) },
       credentials: { ca, cert, key },
-      startDigest: sha256(Buffer.concat(readAtStart.map((file = '') => Buffer.from(file, 'base64')))),
+      startDigest: sha256(Buffer.from(readAtStart, 'base64')),
     });
   }
   const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
-  return { byPod, version: sha256(JSON.stringify(files)), generated, access };
+  return { byPod, license, version: sha256(JSON.stringify([files, encoded])), generated, access };
 }
 
 /** Revokes and deletes the generated keys of these pods. */

@@ -27,6 +27,7 @@ export type Answer =
 
 type EpochFacts = Pick<Report, 'epoch' | 'members' | 'minMembers'>;
 
+const JSON_BODY = { 'content-type': 'application/json' };
 const FIRST_VERSION_WITH_ID = 4;
 const OLDEST_SERVED_VERSION = 5;
 
@@ -58,8 +59,12 @@ export class MemberApi {
 
   /** Sends a request without a time limit, because adding a member lasts until the member has fetched the state. */
   async post<T>(path: string, body: object): Promise<T> {
-    const headers = { 'content-type': 'application/json' };
-    return requestJson({ ...this.#connection(), method: 'POST', path, headers }, body);
+    return requestJson({ ...this.#connection(), method: 'POST', path, headers: JSON_BODY }, body);
+  }
+
+  async giveLicense(license: string, signal: AbortSignal): Promise<void> {
+    const path = '/v1/cluster/license';
+    await requestJson({ ...this.#connection(), method: 'PUT', path, headers: JSON_BODY, signal }, { license });
   }
 
   async #readEpoch({ mechanism }: ClusterAnswer, signal: AbortSignal): Promise<EpochFacts> {

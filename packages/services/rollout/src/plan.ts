@@ -1,6 +1,7 @@
 /** @file Decides the rollout's next step. It does no I/O. */
 import { mayStop } from '@hypersync/base/may-stop';
 import { areAllUp, type Health } from './health.ts';
+import type { LicenseProblem } from './license.ts';
 import { hasInstalled, type Pod } from './pods.ts';
 import { isBeyondReplicas, ordinalOf, podNames, type Settings, type Status } from './record.ts';
 
@@ -31,6 +32,8 @@ export interface Facts {
   readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
   /** The pods that have generated keys, including those that are gone. */
   readonly generated: readonly string[];
+  /** Why the cluster does not have the license in the Secret, or null. */
+  readonly license: LicenseProblem | null;
 }
 
 /** One action of the rollout or, if there is nothing to do now, its state. The message is shown to the operator. */
@@ -193,6 +196,8 @@ function replace(facts: Facts): Step | null {
   if (outdated.length === 0) return null;
   const failed = pods.find(({ isCurrent, isTerminating, failure }) => isCurrent && !isTerminating && failure !== null);
   if (failed !== undefined) return blocked(`The rollout has stopped at ${failed.name}, because ${failed.failure}`);
+  // A new pod might need the license to install its release.
+  if (facts.license?.kind === 'invalid') return blocked(facts.license.message);
   if (lacksConsent(facts))
     return blocked(
       'The cluster is below feature version 5, so it would stop serving until every pod is replaced. First upgrade it with the chart and release of 0.5.0, and run hypersync feature-version raise. Or set rollout.allowDowntime to true.',
@@ -245,6 +250,7 @@ function finish(facts: Facts): Step {
   const delay = firstDelay(facts, (pod) => isHealthy(pod, facts.health));
   if (delay !== null) return delay;
   if (facts.pods.length > facts.replicas) return waiting('Waiting for the removed pods to stop.');
+  if (facts.license !== null) return (facts.license.kind === 'unanswered' ? waiting : blocked)(facts.license.message);
   return { kind: 'done', message: `Every pod is current and ready. ${describeNoAnswer(facts.pods) ?? ''}`.trim() };
 }
 

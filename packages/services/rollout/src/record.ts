@@ -79,6 +79,8 @@ export interface Status {
   readonly refusals: string;
   /** `pending` while a new cluster lacks the backup from which it starts. */
   readonly restore: string;
+  /** The digest of the last content of the license Secret that the cluster has accepted. */
+  readonly license: string;
 }
 
 /** The annotation of the StatefulSet that holds the {@link Settings}. */

@@ -3,8 +3,9 @@ import * as actions from './actions.ts';
 import { currentReports, nextRecord } from './founding.ts';
 import { combineJudgements } from './health.ts';
 import { disown, ensure, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
+import { LicenseHandover, type LicenseOutcome } from './license.ts';
 import { MemberChange } from './member-change.ts';
-import { changeMembers } from './members.ts';
+import { changeMembers, type MemberApi } from './members.ts';
 import { isSuperseded, Observer, type Observation } from './observer.ts';
 import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from './plan.ts';
 import { containerOf, hasInstalled, type Pod } from './pods.ts';
@@ -32,6 +33,7 @@ interface Round extends Observation {
   readonly stored: DataObject;
   readonly status: Partial<Status>;
   readonly record: ClusterRecord | null;
+  readonly license: LicenseOutcome;
 }
 
 /** The controller of one release. Call `step` in a loop. */
@@ -39,6 +41,7 @@ export class Rollout {
   readonly #name: string;
   readonly #observer = new Observer();
   readonly #change = new MemberChange();
+  readonly #license = new LicenseHandover();
   #surplus = { count: 0, since: 0 };
   /** A fingerprint of the cluster's state. When it changes, a refused change of members is tried again at once. */
   #circumstances = '';
@@ -63,7 +66,9 @@ export class Rollout {
     await disown('statefulsets', set);
 
     const { running } = this.#change;
-    const round = await this.#read(set, settings);
+    const read = await this.#read(set, settings);
+    const license = await this.#license.give(read.identities.license, this.#readyApis(read), read.status.license ?? '');
+    const round = { ...read, license };
     const facts = this.#gatherFacts(round);
     const step: Step =
       running === null
@@ -85,7 +90,7 @@ export class Rollout {
     return step;
   }
 
-  async #read(set: StatefulSet, settings: Settings): Promise<Round> {
+  async #read(set: StatefulSet, settings: Settings): Promise<Omit<Round, 'license'>> {
     const sizing = sizingOf(set, settings);
     const { wanted } = sizing;
     const size = Math.max(set.spec.replicas, wanted);
@@ -100,7 +105,12 @@ export class Rollout {
     return { ...observed, set, settings, sizing, stored, record, status };
   }
 
-  #gatherFacts({ settings, sizing, stored, status, record, pods, identities }: Round): Facts {
+  #readyApis({ record, pods }: Pick<Round, 'record' | 'pods'>): readonly MemberApi[] {
+    const ready = currentReports(pods, record?.founded ?? null).flatMap(({ node, isReady }) => (isReady ? node : []));
+    return pods.filter(({ id }) => ready.includes(id)).map((pod) => this.#observer.apiOf(pod));
+  }
+
+  #gatherFacts({ settings, sizing, stored, status, record, pods, identities, license }: Round): Facts {
     const { replicas, wanted } = sizing;
     const founded = record?.founded ?? null;
     const members = founded?.members.map(({ id }) => id) ?? [];
@@ -133,7 +143,19 @@ export class Rollout {
     const surplusSeconds = (performance.now() - this.#surplus.since) / 1000;
     const [{ refusal }, { generated }] = [this.#change, identities];
     const isNew = founded === null && recordIn(stored.data)?.founded == null;
-    return { settings, replicas, wanted, isNew, pods, health, held, surplusSeconds, refusal, generated };
+    return {
+      settings,
+      replicas,
+      wanted,
+      isNew,
+      pods,
+      health,
+      held,
+      surplusSeconds,
+      refusal,
+      generated,
+      license: license.problem,
+    };
   }
 
   async #take(step: Step, { settings, status, record, pods }: Round): Promise<void> {
@@ -143,8 +165,7 @@ export class Rollout {
     else if (step.kind === 'done' && status.state !== 'done') await actions.deleteFailedJob(settings.job);
     else if (step.kind === 'add' || step.kind === 'remove') {
       const { candidates, founded } = record!;
-      const ready = currentReports(pods, founded).flatMap(({ node, isReady }) => (isReady ? node : []));
-      const apis = pods.filter(({ id }) => ready.includes(id)).map((pod) => this.#observer.apiOf(pod));
+      const apis = this.#readyApis({ record, pods });
       const add = candidates.filter(({ id }) => step.kind === 'add' && id === step.id);
       const remove = step.kind === 'remove' ? [step.id] : [];
       void this.#change.run(step, () => changeMembers(apis, founded!, { add, remove }));
@@ -194,6 +215,7 @@ function statusAfter(step: Step, round: Round, facts: Facts): Status {
     held: facts.held.filter((uid) => step.kind !== 'release' || step.pod.uid !== uid).join(' '),
     refusals: JSON.stringify(refusalsOf(facts)),
     restore: isRestorePending(round) ? 'pending' : '',
+    license: round.license.given,
   };
 }
 

@@ -39,6 +39,7 @@ function factsOf(
     generated: [],
     surplusSeconds: 0,
     refusal: null,
+    license: null,
     health: judged,
     ...changes,
   };
@@ -204,4 +205,17 @@ it('revokes the keys of a pod only once a quorum says that it is no member', () 
   expect(next(podsOf(3, DOWN), { generated })).toBe('waiting');
   expect(next(podsOf(3, { answer: SILENT }), { generated })).toBe('done');
   expect(next([], { generated })).toBe('done');
+});
+
+describe('a refused license', () => {
+  const stepWith = (kind: 'invalid' | 'unfit', pods: Partial<Pod>) =>
+    planStep(factsOf(podsOf(3, pods), { license: { kind, message: 'The license is refused.' } })).kind;
+
+  it('blocks the end of a rollout', () => {
+    expect([stepWith('invalid', {}), stepWith('unfit', {})]).toEqual(['blocked', 'blocked']);
+  });
+
+  it('holds pods back only if it is invalid, because it may fit their new tier', () => {
+    expect([stepWith('invalid', OLD), stepWith('unfit', OLD)]).toEqual(['blocked', 'evict']);
+  });
 });

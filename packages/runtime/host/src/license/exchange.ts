@@ -112,7 +112,10 @@ export class LicenseExchange implements Licenses {
     await host.reload();
     await license.followHost();
     const refusal = await license.refusalOf(token, cluster, 'upgrade');
-    if (refusal !== null) throw new HyperSyncError(codes.licenseRefused, refusal.message, { hint: refusal.hint });
+    if (refusal !== null) {
+      const { code, message, hint } = refusal;
+      throw new HyperSyncError(codes.licenseRefused, message, { hint, details: { reason: code } });
+    }
     const given = summaryOf(host.termsOf(token)!);
     // A member that has never reported may have any license. It gets this one, but nothing is known to change.
     const changed = this.status.members.some((member) => (member.license ?? given).serial !== given.serial);
