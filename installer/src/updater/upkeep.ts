@@ -107,7 +107,7 @@ export class Upkeep {
     const recalls = new Chore({
       run: (signal) => this.#refresh(signal),
       intervalMs: recallIntervalMs,
-      warn: warning('fetch recalls'),
+      warn: warning('fetch recalls or renew the license'),
       now,
     });
     const pruning = new Chore({

@@ -71,12 +71,16 @@ it('installs with the last successor of an expired license, and the old file the
   expect(again.json).toMatchObject({ changed: false, license: { serial: 'L-3' } });
   expect(again.stderr).toContain('has already saved');
 
-  expect((await host.run('upgrade')).code).toBe(0);
+  expect((await host.json('upgrade')).json).toMatchObject({ changed: true });
   expect(await savedSerial()).toBe('L-3');
 });
 
 it('saves a successor with --refresh or from a bundle that another customer has made', async () => {
   const second = await replace(first, 'pro');
+  const planned = await host.json('license', '--refresh', '--dry-run');
+  checkOutput(planned.json);
+  expect(planned.json).toMatchObject({ changed: true, license: { serial: 'L-2' } });
+  expect(await savedSerial()).toBe('L-1');
   const refreshed = await host.json('license', '--refresh');
   checkOutput(refreshed.json);
   expect(refreshed.json).toMatchObject({ changed: true, license: { serial: 'L-2' } });
@@ -175,6 +179,17 @@ it('lets the updater adopt a successor when it starts, even if the registry is o
   expect(await savedSerial()).toBe('L-2');
 });
 
+it('lets the updater adopt a successor from the bundle that it is given', async () => {
+  await replace(first, 'pro');
+  await host.run('bundle', '--tier', 'core', '--out', '/tmp/b.tgz');
+  host.overrides = { env: { HYPERSYNC_OFFLINE: '/tmp/b.tgz' } };
+  host.opened.length = 0;
+  const { upkeep } = await upkeepOf();
+  upkeep.startDue();
+  await expect.poll(() => savedSerial(), { timeout: 30_000 }).toBe('L-2');
+  expect(host.opened).toEqual([]);
+});
+
 it('adopts a license only in place of the one that it was meant to replace', async () => {
   const context = await contextOf(host);
   const token = await vendor.license('pro', { serial: 'G-1', customer: 'Globex' });
@@ -187,12 +202,14 @@ it('adopts a license only in place of the one that it was meant to replace', asy
 
 it('writes the successor to a private file without an installation, and refuses an expired license', async () => {
   const bare = new Host(vendor);
-  const fetch = (): Promise<Run> => bare.json('license', writeSecret(first), '--refresh', '--out', '/tmp/new.jwt');
+  const fetch = (...flags: string[]): Promise<Run> =>
+    bare.json('license', writeSecret(first), '--refresh', '--out', '/tmp/new.jwt', ...flags);
   expect((await fetch()).json).toMatchObject({ changed: true, replaces: null, license: { serial: 'L-1' } });
   bare.clock.set(vendor.now + 100 * DAY);
   expect((await fetch()).json.error.code).toBe('HS-1303');
 
   const second = await replace(first, 'basic');
+  checkOutput((await fetch('--dry-run')).json);
   const run = await fetch();
   checkOutput(run.json);
   expect(run.json).toMatchObject({ changed: true, replaces: 'L-1', license: { serial: 'L-2', tier: 'basic' } });
