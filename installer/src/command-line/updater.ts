@@ -14,7 +14,7 @@ export function addUpdaterCommand(program: Command, choose: Choose): void {
     .option('--start-timeout <duration>', 'roll back if no process of the node appears within this time', '30s')
     .option(
       '--recall-interval <duration>',
-      'how often to fetch recalls; 0s turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 15m)',
+      'how often to fetch recalls and renewals; 0s turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 15m)',
     );
   withCommonFlags(withRegistryFlags(command, { withTier: false }))
     .addHelpText('after', EXAMPLES)

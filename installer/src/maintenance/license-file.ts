@@ -16,7 +16,7 @@ export async function writeLicenseFile(context: Context, out: string, refresh: b
   const { environment, settings, report } = context;
   if (!refresh || settings.license === null) {
     throw new HyperSyncError(codes.invalidUsage, '--out needs a license file, and --refresh or --offline.', {
-      hint: 'Run hyper-install license FILE --refresh --out NEW_FILE.',
+      hint: 'Run hyper-install license old.jwt --refresh --out new.jwt.',
     });
   }
   const given = await readToken(settings.license);

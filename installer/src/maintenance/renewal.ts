@@ -151,8 +151,8 @@ export function describeWaiting(context: Context, kept: License, { usable, refus
 export type Adoption = 'saved' | 'already-saved' | 'overtaken';
 
 /**
- * Verifies a token against the metadata on this host, and saves it under the installation's lock. It makes the checks of
- * `hyper-install license`, except the one for another customer.
+ * Verifies a token against the metadata on this host, and saves it under the installation's lock. It makes the checks
+ * of `hyper-install license`, except the one for another customer.
  * @param options.replaces The serial number that the saved license must still have. If no valid license key has signed
  * the saved license, or there is none, any value will do.
  * @throws HS-13xx if the license is invalid or does not fit, HS-1652 if a node could not start with it, or HS-1502.

@@ -5,7 +5,7 @@ import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { adoptLicense } from '../../src/maintenance/renewal.ts';
 import { Upkeep } from '../../src/updater/upkeep.ts';
 import { contextOf, Host, ROOT, writeSecret, type Run } from '../fixture.ts';
-import { enterEpoch } from '../local-node.ts';
+import { enterEpoch } from '../nodes/local-node.ts';
 
 const DAY = 86_400_000;
 

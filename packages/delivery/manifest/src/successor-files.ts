@@ -1,6 +1,6 @@
 /**
- * @file The files that carry the sealed successors of replaced licenses: one index, which the TUF snapshot lists, and up
- * to 256 shards. `@hypersync/entitlement` seals and opens their entries.
+ * @file The files that carry the sealed successors of replaced licenses: one index, which the TUF snapshot lists, and
+ * up to 256 shards. `@hypersync/entitlement` seals and opens their entries.
  */
 import { LIMITS, parseJson } from '@hypersync/base';
 import { readInstallationDocument } from './read-installation-document.ts';

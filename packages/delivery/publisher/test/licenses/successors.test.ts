@@ -59,7 +59,7 @@ test('a renewal, a change and a license that ends a trial are published at once,
   const after = readTree(vendor.workspace.paths.tree);
   const added = [...after.keys()]
     .filter((path) => !before.has(path))
-    .map((path) => /\.([a-z]+-?)[a-p]*\.json$/.exec(path)?.[1]);
+    .map((path) => /\.([a-z]+-?)[a-p]*\.json$/.exec(path)?.[1] ?? path);
   expect(added.toSorted()).toEqual(['snapshot', 'successors', 'successors-']);
   const signature = licenseToken(vendor.workspace, 'L-3').split('.')[2] ?? '';
   expect([...after.values()].filter((text) => text.includes(signature))).toEqual([]);

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { formatFiles } from '@hypersync/manifest/builds';
 import { createFakeVendor } from '@hypersync/testkit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { pluginFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
-import { Host, ROOT, writeSecret } from './fixture.ts';
+import { pluginFiles } from '../../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
+import { Host, ROOT, writeSecret } from '../fixture.ts';
 import { enterEpoch, writeFile } from './local-node.ts';
 
 async function hostThatRan(...versions: readonly string[]): Promise<Host> {

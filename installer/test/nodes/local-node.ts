@@ -1,8 +1,8 @@
 /** @file Writes the data directory of a node on an in-memory host. */
 import { frame } from '@hypersync/storage';
-import { AbiWriter } from '../../packages/sdk/interface/src/index.ts';
-import { encodeGenesis, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
-import type { Host } from './fixture.ts';
+import { AbiWriter } from '../../../packages/sdk/interface/src/index.ts';
+import { encodeGenesis, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import type { Host } from '../fixture.ts';
 
 export function writeFile({ disk }: Host, path: string, bytes: Uint8Array): void {
   for (const { index } of path.matchAll(/(?<=.)\//g))
