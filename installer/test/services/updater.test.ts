@@ -48,6 +48,28 @@ it('activates no generation whose units cannot be installed, but rolls back to o
   expect(host.current).toBe('generations/1');
 });
 
+it.each([
+  ['warn', 'generations/1'],
+  ['hidden', 'generations/1'],
+  ['block', 'generations/2'],
+  ['quarantine', 'generations/2'],
+] as const)('ends a turn on a version with a recall at the level %s in %s', async (level, current) => {
+  const host = await ServiceHost.withServices();
+  const { installation, job } = await goingBack(host);
+  const at = new Date(host.vendor.now).toISOString();
+  host.vendor.revocations.push({
+    package: '@hypersync/runtime',
+    version: '2.0.0',
+    level,
+    reason: 'No.',
+    replacement: null,
+    at,
+  });
+  host.vendor.publish();
+  const code = await installation.activate(job).catch((error) => error.code);
+  expect([host.current, code]).toEqual([current, current === 'generations/1' ? undefined : 'HS-2800']);
+});
+
 it('fetches recalls at its start and after each interval, without a license, unless that is turned off', async () => {
   const host = await ServiceHost.withServices();
   const context = await contextOf(host);

@@ -48,6 +48,9 @@ function useCluster(mechanism: string, ids: readonly string[], hasLoad = true) {
   return cluster;
 }
 
+const savedLicenses = (hosts: readonly Host[]) =>
+  hosts.map(({ folder }) => readFileSync(`${folder}/root/license/license.jwt`, 'utf8'));
+
 const failures = (load: Load) => load.lines.filter(({ info }) => info === true).length;
 
 /** Returns the hosts in the order of their restarts. */
@@ -195,6 +198,37 @@ describe('three Raft members under load', () => {
       expect((await host.install('status')).json.name).toBe('renamed');
     }
     expect((await hosts[0]!.hypersync(...upgrade)).json.plan.isPending).toBe(false);
+  });
+
+  it('keep their tier, license and release if a member dies with another tier', async () => {
+    const { hosts } = cluster;
+    showLogsOnFailure(hosts);
+    const logged = hosts.map(({ nodeLog }) => nodeLog.length);
+    const [{ release }, saved] = [(await hosts[0]!.install('status')).json, savedLicenses(hosts)];
+    const basic = await vendor.license('Basic');
+    const changing = hosts[0]!.hypersync('upgrade', '--tier', 'Basic', '--license', basic, '--yes', '--soak', '600');
+    const soaks = (host: Host, index: number) => host.nodeLog.includes('step soaking', logged[index]);
+    await (await vi.waitUntil(() => hosts.find(soaks), WITHIN_AN_UPGRADE)).killNode();
+    expect(await changing).toMatchObject({
+      code: 82,
+      json: {
+        changed: false,
+        upgrade: { state: 'rolled-back', tier: 'basic' },
+        members: hosts.map(() => ({ release, tier: 'advanced' })),
+      },
+    });
+    for (const host of hosts) await vi.waitUntil(() => host.updaterLog.endsWith('has ended.\n'), SOON);
+    expect(savedLicenses(hosts)).toEqual(saved);
+    for (const { folder } of hosts)
+      expect(JSON.parse(readFileSync(`${folder}/root/choice.json`, 'utf8')).declined).not.toContain(release);
+  });
+
+  it('all save a license that one of them is given', async () => {
+    const { hosts } = cluster;
+    const file = vendor.path('given.jwt');
+    await vendor.publish('license', 'issue', '--customer', 'Customer', '--tier', 'QM Venture', '--out', file);
+    expect(await hosts[1]!.hypersync('license', 'set', file)).toMatchObject({ code: 0, json: { changed: true } });
+    expect(savedLicenses(hosts)).toEqual(hosts.map(() => readFileSync(file, 'utf8')));
   });
 
   it('produce a linearizable history, and lose no acknowledged write', async () => {
