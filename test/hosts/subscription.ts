@@ -51,7 +51,10 @@ export function subscriptionSteps(current: () => Subscription): void {
   async function expectCluster(tier: string, mechanism: string, serial: string): Promise<void> {
     await untilSaved(serial);
     const { running } = await json(host(2), 'hypersync status --wait 60');
-    expect(running).toMatchObject({ mechanism: { id: mechanism }, members: Array(3).fill({ tier, release: 1 }) });
+    expect(running).toMatchObject({
+      mechanism: { id: mechanism },
+      members: current().hosts.map(() => ({ tier, release: 1 })),
+    });
   }
 
   it('goes from the trial to Basic with one command, and keeps its release', async () => {

@@ -41,7 +41,7 @@ export async function withClusterLicense(context: Context, sent: string | undefi
 
 /**
  * Withholds a license that does not cover the installed tier from being saved, because the node must be able to restart
- * with that tier until the last member has left it. The present license covers the lower tier too, unless it is revoked.
+ * with that tier until the last member has left it. The present license, unless revoked, covers both tiers.
  */
 export function withLicenseToSave(context: Context, origin: Origin): Origin {
   const { license, licenseKeys } = origin;

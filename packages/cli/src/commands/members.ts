@@ -12,7 +12,7 @@ import { moreFailures, plain, table, type Style } from '../report.ts';
 import { NO_QUORUM_TEXT } from '../state-text.ts';
 import { readSecurity } from './access/change.ts';
 import { migrateTo } from './cluster.ts';
-import { licenseLines } from './status/licenses.ts';
+import { licenseLines } from './license/notices.ts';
 import { isInProgress } from './upgrade/format.ts';
 import { memberRelease, upgradeLines } from './upgrade/summary.ts';
 

@@ -1,7 +1,7 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
 export { check } from './check.ts';
 export { migrate } from './cluster.ts';
-export { setLicense, showLicense } from './license.ts';
+export { setLicense, showLicense } from './license/index.ts';
 export { members } from './members.ts';
 export { featureVersion } from './feature-version.ts';
 export { leader } from './leader/index.ts';

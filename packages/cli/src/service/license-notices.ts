@@ -1,6 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { expiryOf, licenseWarning, type Host, type Log } from '@hypersync/host';
-import { renewalAdvice } from '../commands/status/licenses.ts';
+import { renewalAdvice } from '../commands/license/notices.ts';
 
 const CHECK_MS = 5000;
 const REPEAT_MS = 86_400_000;

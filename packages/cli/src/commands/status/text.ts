@@ -12,7 +12,7 @@ import { missingValuesText } from '../personal-data/missing-values.ts';
 import { settingsLines } from '../settings-in-force.ts';
 import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
-import { licenseLines } from './licenses.ts';
+import { licenseLines } from '../license/notices.ts';
 import type { Running } from './running.ts';
 import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 

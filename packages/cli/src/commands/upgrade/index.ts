@@ -10,7 +10,7 @@ import { discoverMembers } from '../../remote/member-apis.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { createReporter } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
-import { giveLicense, readLicenseFile } from '../license.ts';
+import { giveLicense, readLicenseFile } from '../license/index.ts';
 import {
   isInProgress,
   nothingToDoText,

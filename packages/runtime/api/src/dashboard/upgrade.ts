@@ -22,10 +22,10 @@ export function activeUpgrade({ upgrades }: Cluster): UpgradeProgress | null {
 
 /** Puts the state of an upgrade into words. `reason` is empty if there is no more to say. */
 export function describeUpgrade(upgrade: UpgradeProgress): { readonly headline: string; readonly reason: string } {
-  const { release, name, state, isStuck, reason, waitingFor } = upgrade;
+  const { release, name, tier, state, isStuck, reason, waitingFor } = upgrade;
   const target = name === null ? `release ${release}` : `release ${release} (${name})`;
   return {
-    headline: `The upgrade to ${target} ${isStuck ? 'is stuck' : STATES[state]}.`,
+    headline: `The upgrade to ${target}${tier === undefined ? '' : ` of the tier ${tier}`} ${isStuck ? 'is stuck' : STATES[state]}.`,
     reason: [reason, waitingFor].filter((sentence) => sentence !== null).join(' '),
   };
 }

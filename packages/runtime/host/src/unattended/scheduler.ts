@@ -323,7 +323,7 @@ function findObjection(
     const warnings = new Set(members.flatMap((member) => member.warnings));
     return waiting([current, ...Array.from(warnings, (warning) => `A host warns: ${warning}.`)].join(' '));
   }
-  const hasFailed = last?.state === 'rolled-back' || last?.state === 'stopped';
+  const hasFailed = (last?.state === 'rolled-back' || last?.state === 'stopped') && last.tier === undefined;
   // An older updater compares no contents, so the number counts too.
   if (hasFailed && (last.release === release || last.release === sameAs)) {
     const twin = last.release === release ? '' : ` Release ${release} has the same contents.`;

@@ -37,7 +37,7 @@ export interface UpgradeTarget {
   readonly isAsked?: boolean;
   /** The tier to move to. The hosts keep their release, unless `release` or `channel` names another. */
   readonly tier?: string;
-  /** The token of a license for `tier`, which becomes the cluster's. The default is the present one or its successor. */
+  /** A license token for `tier`, which becomes the cluster's. The default is the present one or its successor. */
   readonly license?: string;
 }
 

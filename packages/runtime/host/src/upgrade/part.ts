@@ -20,7 +20,7 @@ export interface Upgrade {
   readonly notAfter: number | null;
   /** The members, in the order of their restarts. */
   readonly order: readonly NodeId[];
-  /** The members that ran another release or tier at the start. It is absent if a runtime of 0.3.0 started the upgrade. */
+  /** The members that ran another release or tier at the start. Absent if a runtime of 0.3.0 started the upgrade. */
   readonly outdated?: readonly NodeId[] | undefined;
   /** The mechanism, feature version and members that the hosts check the release against. */
   readonly cluster: string;

@@ -176,7 +176,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     await this.#member.update((part) => part);
   }
 
-  /** The license of a lower tier cannot become the cluster's while a member runs the higher one, or may go back to it. */
+  /** The license of a lower tier must wait while a member runs the higher one, or may go back to it. */
   #takeLicenseIfDone(before: Part | null, { upgrade, end }: Part): void {
     const { license } = upgrade.selector;
     const hasFinished = end?.outcome === 'done' && before?.upgrade.id === upgrade.id && before.end === null;

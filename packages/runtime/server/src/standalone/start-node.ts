@@ -145,9 +145,8 @@ export async function startStandaloneNode(
   warnOfWeaknesses(node, log);
   opened.defer(logQuarantines(host, node, log));
 
-  const kept = opened.move();
   const addresses = { api: api?.address ?? null, clients: clients?.address ?? null, etcd: etcd?.address ?? null };
-  return { node, addresses, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  return Object.assign(opened.move(), { node, addresses });
 }
 
 interface AccessControlDeps extends Pick<StandaloneDeps, 'onReload'> {

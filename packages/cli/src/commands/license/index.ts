@@ -3,12 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { LicenseStatus, LicenseSummary, MemberLicense } from '@hypersync/api/rest';
 import { codes, HyperSyncError, LIMITS, readUserText, tokenIn } from '@hypersync/base';
 import { tierName, type TierId } from '@hypersync/manifest';
-import { absolute, usageError, type Context } from '../context.ts';
-import { authorizersOf, type AuthorizerFlags } from '../remote/authorizers.ts';
-import { remoteOf, type NodeFlags } from '../remote/endpoints.ts';
-import type { Remote } from '../remote/remote.ts';
-import { plain, quotedList, table } from '../report.ts';
-import { licenseLines } from './status/licenses.ts';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { authorizersOf, type AuthorizerFlags } from '../../remote/authorizers.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import type { Remote } from '../../remote/remote.ts';
+import { plain, quotedList, table } from '../../report.ts';
+import { licenseLines } from './notices.ts';
 
 const POLL_MS = 250;
 /** The members that are up take a license within seconds. An updater may first have to wait for a command to end. */
