@@ -2,7 +2,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { accessList, Issuer, publicKeyInfo, renewAuthority, revokedIn, withoutMembers } from './issuer.ts';
 import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
-import type { SecretLicense } from './license.ts';
 import { labelsOf, sha256, type Member, type Settings } from './record.ts';
 
 /** A pod's TLS files, in PEM. */
@@ -18,6 +17,13 @@ export interface Identity {
   readonly credentials: Credentials;
   /** The digest of the files that take effect only in a new pod. prepare.sh computes the same digest. */
   readonly startDigest: string;
+}
+
+/** The license in a Secret. */
+export interface SecretLicense {
+  readonly secret: string;
+  /** The content of `license.jwt`. */
+  readonly bytes: Uint8Array;
 }
 
 /** The identities of all pods. */

@@ -1,6 +1,7 @@
 /** @file Gives the license in the chart's Secret to the running cluster, so that a new license restarts no pod. */
 import { codes, decodeUserText, isHyperSyncError, tokenIn } from '@hypersync/base';
 import { HttpError, messageOf } from './https.ts';
+import type { SecretLicense } from './identities.ts';
 import type { MemberApi } from './members.ts';
 import { sha256 } from './record.ts';
 
@@ -20,13 +21,6 @@ export interface LicenseOutcome {
   /** The digest of the last license that the cluster has accepted, or does not need. */
   readonly given: string;
   readonly problem: LicenseProblem | null;
-}
-
-/** The license in a Secret. */
-export interface SecretLicense {
-  readonly secret: string;
-  /** The content of `license.jwt`. */
-  readonly bytes: Uint8Array;
 }
 
 type Member = Pick<MemberApi, 'giveLicense'>;

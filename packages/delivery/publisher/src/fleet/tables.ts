@@ -28,7 +28,6 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
   const labels = new Map(releases.map((release) => [release.number, releaseLabel(release)]));
   const label = (release: number | null): string =>
     release === null ? 'none' : (labels.get(release) ?? String(release));
-  const follows = ({ channel, pinned }: FleetHost): string => (pinned ? `${channel}, pinned` : channel);
   const sender = senderOf(status);
   return [
     {
@@ -88,18 +87,21 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
         hosts.map((host) => [sender(host.customer), host.tier ?? 'none', follows(host), label(host.release)]),
       ),
     },
-    {
-      title: 'Licensed customers who have never reported',
-      columns: ['Customer'],
-      rows: status.neverReported.map((customer) => [sender(customer)]),
-    },
+    neverReported(status, sender),
   ];
 }
+
+const follows = ({ channel, pinned }: FleetHost): string => (pinned ? `${channel}, pinned` : channel);
 
 /** Returns the function that gives the text for a customer's ID. */
 function senderOf({ customerNames }: FleetStatus): (customer: string | null) => string {
   const names = new Map(customerNames.map(({ customer, name }) => [customer, customerLabel({ id: customer, name })]));
   return (customer) => (customer === null ? '(no license)' : (names.get(customer) ?? customer));
+}
+
+function neverReported(status: FleetStatus, sender: (customer: string) => string): Table {
+  const rows = status.neverReported.map((customer) => [sender(customer)]);
+  return { title: 'Licensed customers who have never reported', columns: ['Customer'], rows };
 }
 
 function replacedLicenses({ hosts }: FleetStatus, sender: (customer: string | null) => string): Table {

@@ -28,7 +28,7 @@ export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense
   return own.filter((other) => succeeds(other, license, own));
 }
 
-/** Checks whether `other` takes the place of `license`. A trial takes the place only of an earlier trial of its tier. */
+/** Checks whether `other` takes the place of `license`. A trial does so only for an earlier trial of its tier. */
 export function succeeds(other: IssuedLicense, license: IssuedLicense, all: readonly IssuedLicense[]): boolean {
   const { terms } = license;
   if (other.revoked || other.terms.customer !== terms.customer) return false;
