@@ -55,15 +55,22 @@ export async function backup(tree: string, to: string, options: BackupOptions): 
     for (let attempt = 1; ; attempt++) {
       await rm(unfinished, { recursive: true, force: true });
       const before = await treeFingerprint(tree);
-      if (before !== null) {
-        const copied = form === 'tar' ? await writeTar(tree, unfinished) : await copyTree(tree, unfinished);
-        const check = await fsck(form === 'tar' ? tree : unfinished, options.clock);
-        if ((await treeFingerprint(tree)) === before) {
-          refuseFaults(check);
-          if (options.isServed === true) await chmod(unfinished, 0o755);
-          await rename(unfinished, to);
-          return { schemaVersion: 1, kind: 'backup', tree, to, form, ...copied, check };
-        }
+      const hasChanged = async (): Promise<boolean> => (await treeFingerprint(tree)) !== before;
+      const copy = async () => ({
+        ...(await (form === 'tar' ? writeTar : copyTree)(tree, unfinished)),
+        check: await fsck(form === 'tar' ? tree : unfinished, options.clock),
+      });
+      const retryIfChanged = async (error: unknown): Promise<null> => {
+        // A publication deletes the superseded successors of licenses, which the copy may have listed already.
+        if (await hasChanged()) return null;
+        throw error;
+      };
+      const copied = before === null ? null : await copy().catch(retryIfChanged);
+      if (copied !== null && !(await hasChanged())) {
+        refuseFaults(copied.check);
+        if (options.isServed === true) await chmod(unfinished, 0o755);
+        await rename(unfinished, to);
+        return { schemaVersion: 1, kind: 'backup', tree, to, form, ...copied };
       }
       if (attempt === ATTEMPTS)
         throw new HyperSyncError(

@@ -17,6 +17,7 @@ import {
   BUNDLE_KINDS,
   bundleExtension,
   filesOfRelease,
+  FULL_LICENSE_KEYS_TARGET,
   releaseLinesOfRole,
   listReleases,
   parseTierManifest,
@@ -48,29 +49,42 @@ export interface MetadataPackage {
 export interface MetadataPackages {
   /** Returns the version for a snapshot of the tree and a tier, and builds it on first use. */
   current(tree: Tree, tier: TierId): Promise<MetadataPackage>;
-  /** Returns a version that this process has built. A mirror's cached packument may still list an earlier one. */
-  built(version: string): Promise<MetadataPackage> | undefined;
+  /**
+   * Returns a version that this process has built, because a mirror's cached packument may still list an earlier one.
+   * A version from before a revocation is withheld, because the revoked token can open its successor in it.
+   */
+  built(tree: Tree, version: string): MetadataPackage | undefined;
 }
 
 /** The number of built versions that stay in memory, which covers every tier of the last several metadata renewals. */
 const VERSIONS_KEPT = 64;
+/** The bytes of their tarballs. The successors of 20,000 licenses take 3.5 MB in each. */
+const BYTES_KEPT = 64 * 1024 * 1024;
 
-export function createMetadataPackages(): MetadataPackages {
-  const built = new LRUCache<string, Promise<MetadataPackage>>({ max: VERSIONS_KEPT });
+export function createMetadataPackages(maxSize = BYTES_KEPT): MetadataPackages {
+  const built = new LRUCache<string, MetadataPackage>({ max: VERSIONS_KEPT, maxSize });
+  const building = new Map<string, Promise<MetadataPackage>>();
+  const keyOf = (tree: Tree, version: string): string => `${version} ${licenseKeysDigest(tree)}`;
   return {
-    current(tree, tier) {
+    async current(tree, tier) {
       const version = versionOf(tree, tier);
-      let building = built.get(version);
-      if (building === undefined) {
-        building = build(tree, tier, version);
-        built.set(version, building);
-        // The caller gets the rejection. The failed build is forgotten, so that the next request tries again.
-        building.catch(() => built.delete(version));
-      }
-      return building;
+      const key = keyOf(tree, version);
+      const known = built.get(key) ?? building.get(key);
+      if (known !== undefined) return known;
+      const pending = build(tree, tier, version);
+      building.set(key, pending);
+      const made = await pending.finally(() => building.delete(key));
+      built.set(key, made, { size: made.tarball.length });
+      return made;
     },
-    built: (version) => built.get(version),
+    built: (tree, version) => built.get(keyOf(tree, version)),
   };
+}
+
+/** Returns a digest that changes with every revocation of a license or of a license key. */
+function licenseKeysDigest({ roles }: Tree): string | undefined {
+  const targets = roles.find(({ role }) => role === 'targets')?.targets;
+  return targets?.get(FULL_LICENSE_KEYS_TARGET) ?? targets?.get('license-keys.json');
 }
 
 /**

@@ -15,7 +15,8 @@ export async function resolveMetadataPackage(
 ): Promise<Content | Redirect> {
   const current = await metadata.current(tree, view ?? tier);
   if (resource.kind === 'tarball') {
-    const wanted = await metadata.built(versionIn(resource.file, METADATA_PACKAGE, '.tgz') ?? '');
+    const asked = versionIn(resource.file, METADATA_PACKAGE, '.tgz') ?? '';
+    const wanted = asked === current.version ? current : metadata.built(tree, asked);
     if (wanted === undefined || !tierCovers(current.tier, wanted.tier)) throw notFound();
     return tarballContent({ sha512: wanted.sha512, size: wanted.tarball.length, bytes: wanted.tarball });
   }

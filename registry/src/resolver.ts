@@ -1,7 +1,7 @@
 import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { LRUCache } from 'lru-cache';
-import { tierCovers, yankOf } from '@hypersync/manifest';
+import { isSuccessorPath, tierCovers, yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
 import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
@@ -11,6 +11,7 @@ import { resolveMetadataPackage } from './metadata-routes.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';
 import type { Address, Resource } from './resource.ts';
 import { searchResults } from './search.ts';
+import { servedSuccessors } from './tree/release-files.ts';
 import type { TarballStore } from './tree/tarball-store.ts';
 import { baseOf, bundlePath, readFileOf, tarballPath, versionIn } from './tree/tree-files.ts';
 import type { Package, Tree } from './tree/tree.ts';
@@ -41,7 +42,9 @@ const PACKUMENT_CACHE_BYTES = 64 * 1024 * 1024;
 export function createResolver(tree: Tree, caches: Caches, origin: string): Resolver {
   const rendered = new LRUCache<string, Content>({ maxSize: PACKUMENT_CACHE_BYTES });
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
-  const context: Context = { ...caches, tree, origin, rendered, byBase };
+  let served: ReadonlySet<string> | undefined;
+  const successors = async (): Promise<ReadonlySet<string>> => (served ??= await servedSuccessors(tree));
+  const context: Context = { ...caches, tree, origin, rendered, byBase, successors };
   return {
     async resolve({ address, identity, abbreviated }) {
       const { resource, view, query } = address;
@@ -115,6 +118,8 @@ interface Context extends Caches {
   readonly rendered: LRUCache<string, Content>;
   /** Full package names by unscoped name, such as `mechanism-raft`. */
   readonly byBase: ReadonlyMap<string, string>;
+  /** See {@link servedSuccessors}. */
+  readonly successors: () => Promise<ReadonlySet<string>>;
 }
 
 /** Returns the package that a resource belongs to, if any. Versions are looked up only after authorization. */
@@ -278,7 +283,10 @@ function predicateTypeOf(bundle: JsonValue): string {
  * Serves a TUF file. Only the timestamp is mutable; every other name includes a version or digest. Roots newer than
  * this snapshot are hidden, because clients probe for them and would get inconsistent metadata.
  */
-async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' }): Promise<Content> {
+async function tuf(
+  { tree, successors }: Context,
+  resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' },
+): Promise<Content> {
   if (resource.file === 'timestamp.json') return bytesContent(tree.timestamp, JSON_TYPE, 'public-revalidate');
   if (Number(/^(\d+)\.root\.json$/.exec(resource.file)?.[1] ?? 0) > tree.rootVersion) throw notFound();
   const tier = resource.kind === 'tuf-target' ? resource.tier : null;
@@ -286,5 +294,10 @@ async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata
   const folder = resource.kind === 'tuf-metadata' ? 'metadata' : targets;
   const bytes = await readFileOf(tree.directory, `tuf/${folder}/${resource.file}`, LIMITS.tufTargetsBytes);
   if (bytes === null) throw notFound();
+  if (isSuccessorPath(resource.file)) {
+    if (!(await successors()).has(`${folder}/${resource.file}`)) throw notFound();
+    // A revocation withdraws these files, so a cache in front of the server must ask again.
+    return bytesContent(bytes, JSON_TYPE, 'public-revalidate');
+  }
   return bytesContent(bytes, JSON_TYPE, tier === null ? 'public-for-ever' : 'private-for-ever');
 }

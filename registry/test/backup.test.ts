@@ -18,6 +18,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { FakeVendor } from '@hypersync/testkit';
 import { backup, createRegistryServer } from '../src/index.ts';
@@ -104,6 +105,18 @@ test('restarts the copy until no publication interferes', async () => {
   expect(report.check.ok).toBe(true);
   expect(reads).toBeGreaterThan(2);
   expect(contents(join(folder, 'copy'))).toEqual(contents(tree));
+});
+
+test('starts again if a publication deletes a file that it has listed', async () => {
+  const [to, superseded] = [join(folder, 'copy'), join(tree, 'tuf/targets/superseded.json')];
+  writeFileSync(superseded, '{}');
+  let waits = 0;
+  const running = backup(tree, to, { ...clock(), wait: async () => waits++ });
+  // The copy makes its folders after it has listed the tree, and then awaits each file in turn.
+  while (!existsSync(`${to}.unfinished`)) await setImmediate();
+  rmSync(superseded);
+  utimesSync(join(tree, 'tuf/metadata/timestamp.json'), 1, 1);
+  expect([(await running).check.ok, waits]).toEqual([true, 1]);
 });
 
 test('gives up on a publication that never ends, and leaves nothing behind', async () => {

@@ -1,11 +1,14 @@
 // @module-tag slow
 import { fixedClock, sha512Hex, sha512Integrity } from '@hypersync/base';
+import { isSuccessorPath } from '@hypersync/manifest';
 import { writeVendorTree } from '@hypersync/testkit';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { listSync } from 'tar';
 import { expect, test } from 'vitest';
 import { createRegistryServer } from '../src/index.ts';
+import { createMetadataPackages } from '../src/metadata-package.ts';
+import { readTree } from '../src/tree/tree.ts';
 import { openBench, type Bench } from './fixture.ts';
 
 const PACKUMENT = '/@hypersync%2fmetadata';
@@ -61,6 +64,39 @@ test('a publication or a new root raises the version, and a cached packument sti
     files: expect.arrayContaining(['tuf/metadata/1.root.json', 'tuf/metadata/2.root.json']),
   });
   expect((await bench.get(first.path)).body).toEqual(first.body);
+});
+
+test('a revocation withdraws earlier versions, and the successors that a copied tree still holds', async () => {
+  await using bench = await openBench();
+  const { vendor } = bench;
+  const publish = async (): Promise<readonly string[]> => {
+    const before = new Set(vendor.repository.files.keys());
+    vendor.publish();
+    await writeVendorTree(vendor, bench.tree);
+    const added = [...vendor.repository.files.keys()].filter((path) => !before.has(path) && isSuccessorPath(path));
+    return [...added.map((path) => `/-/hypersync/tuf/${path}`), (await latest(bench, null)).path];
+  };
+  const token = await vendor.license('pro', { serial: 'L-9' });
+  const statuses = (paths: readonly string[]) =>
+    Promise.all(paths.map(async (path) => (await bench.get(path, { token })).status));
+  vendor.successors.push([
+    await vendor.license('pro', { serial: 'L-1' }),
+    await vendor.license('pro', { serial: 'L-2' }),
+  ]);
+  const first = await publish();
+  expect((await bench.get(first[0] ?? '')).headers['cache-control']).toBe('public, no-cache');
+  expect(await statuses(first)).toEqual([200, 200, 200]);
+  vendor.revokedSerials.push('L-1');
+  const second = await publish();
+  expect(await statuses([...first, ...second])).toEqual([404, 404, 404, 200, 200, 200]);
+});
+
+test('the cache of built versions is limited in bytes', async () => {
+  await using bench = await openBench();
+  const tree = await readTree(bench.tree, null);
+  const packages = createMetadataPackages((await createMetadataPackages().current(tree, 'pro')).tarball.length);
+  const made = [await packages.current(tree, 'core'), await packages.current(tree, 'pro')];
+  expect(made.map(({ version }) => packages.built(tree, version)?.tier)).toEqual([undefined, 'pro']);
 });
 
 test('another server of the same tree sends the same bytes', async () => {

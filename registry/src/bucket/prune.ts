@@ -7,6 +7,7 @@ import {
   listSuccessorFiles,
   parseInstallScript,
   successorIndexIn,
+  successorPath,
   type ReleaseFile,
 } from '@hypersync/manifest';
 import {
@@ -58,6 +59,7 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
       `${path} is missing from ${store.location}, so nothing was removed.`,
     );
   };
+  const newestSnapshot = kept.find((path) => path.endsWith('.snapshot.json'));
   await inParallel(kept, async (path) => {
     const bytes = await read(path);
     const limits = { maxBytes: LIMITS.tufTargetsBytes, maxDepth: LIMITS.manifestDepth, source: path };
@@ -69,7 +71,11 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
       const { downloads } = parseInstallScript(await read(`tuf/targets/${script}.${INSTALL_SCRIPT_TARGET}`));
       for (const { sha512 } of downloads) listed.add(sha512);
     }
-    if (path.endsWith('.snapshot.json')) for (const sha512 of await releaseDigests(bytes, read)) listed.add(sha512);
+    if (!path.endsWith('.snapshot.json')) return;
+    const index = successorIndexIn(bytes);
+    // The publisher removes the successors of earlier snapshots itself.
+    const hasIndex = path === newestSnapshot || version.files.has(`tuf/${successorPath(index ?? '')}`);
+    for (const sha512 of await releaseDigests(bytes, hasIndex ? index : undefined, read)) listed.add(sha512);
   });
   const unlisted = [...version.files].filter(
     ([path, { sha512 }]) => path.startsWith('tuf/targets/') && !listed.has(sha512),
@@ -90,9 +96,13 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
 }
 
 /** Lists the digests of a snapshot's successors and release indexes, and of the files of all releases, retired too. */
-async function releaseDigests(snapshot: Uint8Array, read: (path: string) => Promise<Uint8Array>): Promise<string[]> {
+async function releaseDigests(
+  snapshot: Uint8Array,
+  successors: string | undefined,
+  read: (path: string) => Promise<Uint8Array>,
+): Promise<string[]> {
   const readFile = ({ path }: ReleaseFile): Promise<Uint8Array> => read(`tuf/${path}`);
-  const files = [...(await listSuccessorFiles(successorIndexIn(snapshot), readFile))];
+  const files = [...(await listSuccessorFiles(successors, readFile))];
   for (const [tier, sha512] of indexesIn(snapshot)) {
     const { lists, releases } = await listReleases(tier, sha512, readFile);
     files.push(...lists, ...releases.flatMap((release) => filesOfRelease(tier, release)));

@@ -27,7 +27,7 @@ export {
   type LicenseAction,
   type LicenseState,
 } from './decide.ts';
-export { labelOfEntry, sealSuccessor, successorLabel } from './sealed-successor.ts';
+export { labelOfEntry, openSuccessor, sealSuccessor, successorLabel } from './sealed-successor.ts';
 export {
   openSuccessors,
   replacedAt,

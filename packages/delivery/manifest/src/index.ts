@@ -135,6 +135,7 @@ export {
   type ReleaseFile,
 } from './releases/release-files.ts';
 export {
+  isSuccessorPath,
   listSuccessorFiles,
   parseSuccessorIndex,
   parseSuccessorShard,

@@ -42,6 +42,11 @@ export function successorPath(sha512: string, shard?: string): string {
   return `targets/${sha512}.${successorFileName(shard)}`;
 }
 
+/** Checks whether a path is that of an index or a shard. */
+export function isSuccessorPath(path: string): boolean {
+  return /\.successors(-[a-p]{2})?\.json$/.test(path);
+}
+
 /** Parses and validates the index. The caller checks its digest against the snapshot. */
 export function parseSuccessorIndex(bytes: Uint8Array, source: string): SuccessorIndex {
   return readInstallationDocument('successor-index', bytes, source) as SuccessorIndex;

@@ -16,6 +16,7 @@ import { moveTree, publish, readKeys, rotateKeys } from '../src/index.ts';
 import { anchorFrom } from '../src/publication/self-check.ts';
 import { isInterrupted } from '../src/tree/tree-transaction.ts';
 import { cloneOf } from './licenses/clones.ts';
+import { entryName } from './licenses/entry-name.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { type VendorBox } from './test-vendor.ts';
 import { deprecate, publishedVendor, workingCopy } from './published-vendor.ts';
@@ -99,6 +100,22 @@ describe('a tree on SeaweedFS', () => {
     const store = await openStore({ location, env: server.env });
     expect(await download(store)).toEqual(workingCopy(vendor));
     expect(await releaseIn(store, vendor)).toBe(2);
+  });
+
+  it('holds no object with the successor of a revoked license', async () => {
+    const { vendor, store } = await movedVendor();
+    const license = async (command: string): Promise<void> =>
+      expect(await runSigning(vendor, 'license', ...command.split(' '))).toMatchObject({ code: 0 });
+    await license('issue --customer Globex --tier basic --serial L-1');
+    for (const n of [1, 2, 3]) await license(`renew L-${n} --serial L-${n + 1}`);
+    const objectsFor = async (serial: string): Promise<number> => {
+      const name = entryName(vendor, serial);
+      const objects = await Promise.all((await store.list('objects/')).map(({ key, size }) => store.get(key, size)));
+      return objects.filter((object) => Buffer.from(object?.bytes ?? []).includes(name)).length;
+    };
+    await license('revoke L-1');
+    expect([await objectsFor('L-1'), await objectsFor('L-2')]).toEqual([0, 1]);
+    expect(await download(store)).toEqual(workingCopy(vendor));
   });
 
   it('refuses a clone that lacks the license of an uncommitted job, until it recovers', async () => {

@@ -31,7 +31,7 @@ export interface SealedSuccessors {
 const PARALLEL_REQUESTS = 8;
 const WITHHELD: readonly ErrorCode[] = [codes.metadataMissing, codes.invalidOfflineBundle];
 const WITHHELD_HINT =
-  'Every source must carry the renewals of licenses, which programs up to 0.5.0 leave out. Create the bundle again with this version of hyper-install, or ask your vendor to update the registry or the mirror.';
+  'If your vendor has just published, run the command again. Every source must carry the renewals of licenses, which programs up to 0.5.0 leave out. Create the bundle again with this version of hyper-install, or ask your vendor to update the registry or the mirror.';
 
 /** Opens the successors of a snapshot. Nothing is fetched before the first call. */
 export function sealedSuccessors({ snapshot }: TrustedState, fetcher: MetadataFetcher): SealedSuccessors {

@@ -8,7 +8,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, sha512Hex } from '@hypersync/base';
-import { commitChange, openStore, readObject, readVersion } from '@hypersync/object-store';
+import {
+  commitChange,
+  deleteUnlessLocked,
+  findGarbage,
+  inParallel,
+  openStore,
+  readObject,
+  readVersion,
+} from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
 import { LEDGER_PATH } from '../licenses/records.ts';
 import { STATE_PATH } from '../tree/catalog-state.ts';
@@ -23,10 +31,12 @@ export interface Bucket {
   /** Whether the bucket holds a file. The bucket lacks the files that have been pruned. */
   has(path: string): boolean;
   /**
-   * Commits files to the bucket, and then to the working copy.
+   * Commits files, and the removal of others, to the bucket and then to the working copy.
    * @throws HS-1824 if another writer committed first.
    */
-  commit(files: readonly TreeFile[]): Promise<void>;
+  commit(files: readonly TreeFile[], remove?: readonly string[]): Promise<void>;
+  /** Deletes the objects that the tree no longer references. It warns if it cannot, because the commit stands. */
+  deleteGarbage(): Promise<void>;
 }
 
 type Digests = ReadonlyMap<string, string>;
@@ -53,24 +63,41 @@ export async function openBucket(workspace: Workspace, recorded: BucketLocation,
   return {
     recovered,
     has: (path) => base.files.has(path),
-    async commit(files) {
+    async commit(files, remove = []) {
       recordUpload(tree, files);
       const write = files.map(({ path, bytes }) => ({ path, read: () => bytes }));
       try {
-        await commitChange(store, base, { write, onStep });
+        await commitChange(store, base, { write, remove, onStep });
       } catch (thrown) {
         if (!isConflict(thrown)) throw thrown;
         // The commit may have succeeded without a response, and been followed by another writer's.
         const now = (await readVersion(store)).files;
-        if (files.some(({ path, bytes }) => now.get(path)?.sha512 !== sha512Hex(bytes))) {
+        const isWritten = files.every(({ path, bytes }) => now.get(path)?.sha512 === sha512Hex(bytes));
+        if (!isWritten || remove.some((path) => now.has(path))) {
           forgetUpload(tree);
           throw new HyperSyncError(codes.storedTreeConflict, `${thrown.message} Nothing was published.`);
         }
       }
-      commitFiles(tree, files, onStep);
+      commitFiles(tree, files, onStep, remove);
       forgetUpload(tree);
     },
+    deleteGarbage: () => deleteGarbage(workspace, store),
   };
+}
+
+async function deleteGarbage(workspace: Workspace, store: ObjectStore): Promise<void> {
+  let reason: string | undefined;
+  try {
+    await inParallel(await findGarbage(store), async ({ key }) => {
+      if (!(await deleteUnlessLocked(store, key))) reason = 'They are locked.';
+    });
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    reason = thrown.message;
+  }
+  if (reason === undefined) return;
+  const detail = `${store.location} keeps objects that are no longer served, which may hold successors of revoked licenses. ${reason} Delete them later with hyper-registry prune.`;
+  workspace.onProgress({ step: 'warning:', detail });
 }
 
 /** Lists the files of the working copy that belong in a bucket, which excludes locks, journals and staged files. */

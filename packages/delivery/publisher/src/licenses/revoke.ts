@@ -17,10 +17,11 @@ export async function revokeLicense(
     requireRecords(workspace);
     const all = licensesIn(workspace, readLedger(workspace), before.revokedSerials);
     noteRemaining(workspace, findLicense(all, serial), all);
-    if (before.revokedSerials.includes(serial)) return { state: before, artifacts: [] };
+    if (before.revokedSerials.includes(serial)) return { state: before, artifacts: [], isRevocation: true };
     return {
       state: { ...before, revokedSerials: byLatestEnd([...before.revokedSerials, serial], all) },
       artifacts: [],
+      isRevocation: true,
     };
   });
 }

@@ -28,6 +28,7 @@ import { isRenewed, signMetadata } from './release.ts';
 import { verifyAsClient } from './self-check.ts';
 import type { Signer } from '../signer.ts';
 import { availableSuccessors, type SuccessorFiles } from '../successors/successor-files.ts';
+import { withoutSuperseded } from '../successors/superseded.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
 import { listedManifests, readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
@@ -53,6 +54,8 @@ export interface CatalogChange {
   readonly isMetadataRenewal?: boolean;
   /** The successors of licenses, if the change has derived them itself. */
   readonly successors?: SuccessorFiles;
+  /** Marks the revocation of a license, which deletes superseded successors even if it is repeated. */
+  readonly isRevocation?: boolean;
   /** Marks a change that cannot invalidate the additional bundles of earlier versions, unless their policy changes. */
   readonly isRoutine?: boolean;
   /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
@@ -228,19 +231,27 @@ async function writeChange(
   const all =
     wanted.signed ??
     filesToWrite(workspace, ring, { ...wanted, isMetadataRenewal: isMetadataRenewal || isKeysOnly }, made, last);
-  const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
+  const changed = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
   const deferral = deferralOf(workspace);
-  deferral?.stage(files, ring.records);
-  if (files.length === 0 || deferral !== undefined) return 0;
-  if (!isKeysOnly) {
+  deferral?.stage(changed, ring.records);
+  // An interrupted commit to a bucket may have been a revocation, whose files are still to be deleted.
+  const mustDelete = wanted.isRevocation === true || bucket?.recovered === true;
+  if (deferral !== undefined || (changed.length === 0 && !mustDelete)) return 0;
+  // A ceremony or a recovery may revoke a license or a key too.
+  const mayRevoke = mustDelete || wanted.keyring !== undefined || wanted.signed !== undefined;
+  const { files, remove } = await withoutSuperseded(tree, heads, changed, { keepsPrevious: !mayRevoke });
+  if (!isKeysOnly && files.length > 0) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
     await verifyAsClient(tree, workspace, files, { records: ring.records, now });
   }
-  workspace.onProgress({ step: 'write', detail: `${files.length} files` });
+  if (files.length > 0) workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) stageKeys(workspace, ring.records);
-  if (bucket === null) commitFiles(tree, files, options.onStep);
-  else await bucket.commit(files);
+  if (files.length + remove.length > 0) {
+    if (bucket === null) commitFiles(tree, files, options.onStep, remove);
+    else await bucket.commit(files, remove);
+  }
   adoptKeys(workspace, made.state.keys);
+  if (mayRevoke) await bucket?.deleteGarbage();
   if (wanted.keyring !== undefined && isTracked(workspace))
     workspace.onProgress({
       step: 'warning:',

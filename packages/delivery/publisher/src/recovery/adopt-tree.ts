@@ -8,6 +8,7 @@ import { workingFiles } from '../bucket/working-copy.ts';
 import { readBounded } from '../durable-files.ts';
 import { adoptKeys, algorithmOf, readKeys, type KeyRecord } from '../keyring.ts';
 import { preserveRecords } from '../licenses/records.ts';
+import { successorPathsIn } from '../successors/superseded.ts';
 import { readState, STATE_PATH } from '../tree/catalog-state.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, forgetUpload, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
@@ -55,7 +56,9 @@ export async function adoptTree(
     beforeImport(adopted);
     if (!dryRun) {
       preserveRecords(workspace, copy);
-      if (files.length > 0) commitFiles(tree, files);
+      // The backup may hold the successors of licenses that have been revoked since.
+      const remove = [...successorPathsIn(tree).difference(successorPathsIn(copy))];
+      if (files.length + remove.length > 0) commitFiles(tree, files, undefined, remove);
       forgetUpload(tree);
       if (typeof source !== 'string') writeBucketLocation(workspace.directory, source);
     }

@@ -25,11 +25,14 @@ export async function importLicenses(workspace: Workspace, files: readonly strin
       );
     const known = readRecords(workspace).find((record) => record.terms.serial === terms.serial);
     if (known !== undefined && readToken(workspace, terms.serial) !== null) continue;
-    // `verifyLicense` has found the signing key by this field of the token's header.
-    const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()) as { kid: string };
-    storeLocally(workspace, { ...known, terms, key: kid }, token);
+    storeLocally(workspace, { ...known, terms, key: keyIdOf(token) }, token);
     serials.push(terms.serial);
   }
   if (unsharedRecords(workspace).length > 0) await syncLedger(workspace);
   return serials;
+}
+
+/** Returns the ID of the key that signed a verified token. `verifyLicense` has found the key by this header field. */
+export function keyIdOf(token: string): string {
+  return (JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()) as { kid: string }).kid;
 }

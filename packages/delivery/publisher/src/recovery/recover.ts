@@ -4,7 +4,7 @@ import type { Secret } from '@hypersync/registry-client';
 import { readBucketLocation, type BucketLocation } from '../bucket/location.ts';
 import { openBucket } from '../bucket/working-copy.ts';
 import { INSTALLER_ARCHIVE } from '../installer/sequence.ts';
-import { isPresent, keyListDigest, readKeys, writeKeys, type KeyRecord } from '../keyring.ts';
+import { isPresent, keyListDigest, openKeyring, readKeys, writeKeys, type KeyRecord } from '../keyring.ts';
 import type { ChangeOptions } from '../publication/change-catalog.ts';
 import { readState } from '../tree/catalog-state.ts';
 import { lockTree } from '../tree/tree-lock.ts';
@@ -20,6 +20,7 @@ import type { RecoveryPlan } from './recovery-plan.ts';
 import { isHeldElsewhere, lostKeys } from './replace-keys.ts';
 import { readSeenMetadata, recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
 import { signRecovery } from './sign-recovery.ts';
+import { restoreSuccessors } from './successors.ts';
 
 const DEFAULT_SKIP = 1000;
 const MAX_SKIP = 1_000_000;
@@ -104,6 +105,7 @@ async function recover(
   const { seen, records, lost, skip } = plan;
   const stored = readKeys(workspace);
   const signed = isSigned(plan);
+  if (!dryRun) await restoreSuccessors(workspace, openKeyring(workspace, passphrase, records), seen);
   // A dry run imports nothing, so it can show a plan only if the change builds on the workspace's own tree.
   if (dryRun ? skip !== null : signed) {
     await signRecovery(workspace, passphrase, plan, options);

@@ -1,6 +1,6 @@
 /** @file Derives the sealed successors of replaced licenses from the license ledger. */
 import { isHyperSyncError, toUtf8 } from '@hypersync/base';
-import { labelOfEntry } from '@hypersync/entitlement';
+import { labelOfEntry, parseLicenseKeys } from '@hypersync/entitlement';
 import {
   parseSuccessorIndex,
   parseSuccessorShard,
@@ -12,7 +12,7 @@ import {
 import type { Keyring } from '../keyring.ts';
 import { readRecords } from '../licenses/records.ts';
 import { digestOf, readListed } from '../releases/draft.ts';
-import type { CatalogState } from '../tree/catalog-state.ts';
+import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import { successorDigestIn, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
@@ -55,7 +55,15 @@ export async function successorFiles(request: SuccessorRequest): Promise<Success
     replacements = replacementsIn(readRecords(workspace), request);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
-    return { digest: before, files: [], problems: [{ message: `No successor was updated. ${thrown.message}` }] };
+    const withdraws = before !== undefined && revokesAccess(request);
+    const outcome = withdraws
+      ? 'All successors are withdrawn until the ledger is repaired and hyper-publish publish --renew has run.'
+      : 'No successor was updated.';
+    return {
+      digest: withdraws ? undefined : before,
+      files: [],
+      problems: [{ message: `${outcome} ${thrown.message}` }],
+    };
   }
 
   const published = readPublished(workspace, parseSuccessorIndex, before);
@@ -103,6 +111,17 @@ export async function availableSuccessors(request: SuccessorRequest): Promise<Su
 /** Gives the first problem, and counts the others. */
 export function describeProblems([first, ...others]: readonly Problem[]): string {
   return `${first?.message}${others.length === 0 ? '' : ` Neither are ${others.length} more.`}`;
+}
+
+/** Checks whether a change revokes a license or a license key. Only the ledger tells which entries that concerns. */
+function revokesAccess({ workspace: { paths, vendor }, heads, keyring, state }: SuccessorRequest): boolean {
+  const sha512 = heads.targets?.targets['license-keys.json']?.hashes['sha512'] ?? '';
+  const path = `tuf/targets/${sha512}.license-keys.json`;
+  const { keys } = parseLicenseKeys(readListed({ tree: paths.tree, artifacts: [] }, path, sha512), path);
+  return (
+    keyring.records.some((key) => key.state === 'revoked' && keys.some(({ kid }) => kid === key.id)) ||
+    !new Set(state.revokedSerials).isSubsetOf(new Set(readState(paths.tree, vendor).revokedSerials))
+  );
 }
 
 /** Reads a published file. A missing or damaged one counts as absent, so that it is written again. */

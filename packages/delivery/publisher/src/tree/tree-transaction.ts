@@ -16,6 +16,8 @@ export interface TreeFile {
 
 interface Journal {
   readonly files: readonly { readonly path: string; readonly sha512: string }[];
+  /** The files to delete once the others are in place. */
+  readonly remove?: readonly string[];
 }
 
 const MAX_FILE = 256 * 1024 * 1024;
@@ -24,8 +26,14 @@ const MAX_FILE = 256 * 1024 * 1024;
  * Writes all files to the tree, or none. It stages and fsyncs them, writes the journal (the commit point, after which
  * recovery completes the publication), and then renames them into place in order.
  * @param onStep Called before each change on disk. Tests use it to inject crashes.
+ * @param remove The paths that the same commit deletes, after it has placed the files.
  */
-export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (step: string) => void = () => {}): void {
+export function commitFiles(
+  tree: string,
+  files: readonly TreeFile[],
+  onStep: (step: string) => void = () => {},
+  remove: readonly string[] = [],
+): void {
   const staging = join(tree, '.publish', 'staging');
   onStep('clear');
   rmSync(staging, { recursive: true, force: true });
@@ -42,7 +50,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
     throw isSystemCallError(cause) ? diskError(staging, cause) : cause;
   }
   onStep('journal');
-  writeJournal(journalPath(tree), files);
+  writeJournal(journalPath(tree), files, remove);
   finishCommit(tree, onStep);
 }
 
@@ -83,7 +91,8 @@ export function forgetUpload(tree: string): void {
 function finishCommit(tree: string, onStep: (step: string) => void): void {
   const staging = join(tree, '.publish', 'staging');
   const folders = new Set<string>();
-  for (const [number, { path, sha512 }] of readJournal(journalPath(tree)).files.entries()) {
+  const { files, remove = [] } = readJournal(journalPath(tree));
+  for (const [number, { path, sha512 }] of files.entries()) {
     const [staged, target] = [join(staging, String(number)), join(tree, path)];
     if (pathExists(staged)) {
       onStep(`place ${path}`);
@@ -98,7 +107,17 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
       );
     }
   }
-  // Keep the journal until the renames are durable, so that they can be redone after a power loss.
+  for (const path of remove) {
+    const target = join(tree, path);
+    onStep(`remove ${path}`);
+    try {
+      rmSync(target, { force: true });
+    } catch (cause) {
+      throw diskError(target, cause);
+    }
+    folders.add(dirname(target));
+  }
+  // Keep the journal until the changes are durable, so that they can be redone after a power loss.
   for (const folder of folders) flushSync(folder);
   onStep('done');
   rmSync(journalPath(tree), { force: true });
@@ -118,8 +137,9 @@ function place(staged: string, tree: string, path: string): void {
   }
 }
 
-function writeJournal(file: string, files: readonly TreeFile[]): void {
-  const journal = { schemaVersion: 1, files: files.map(({ path, bytes }) => ({ path, sha512: sha512Hex(bytes) })) };
+function writeJournal(file: string, files: readonly TreeFile[], remove: readonly string[] = []): void {
+  const digests = files.map(({ path, bytes }) => ({ path, sha512: sha512Hex(bytes) }));
+  const journal = { schemaVersion: 1, files: digests, ...(remove.length > 0 && { remove }) };
   writeDurably(file, canonicalJsonBytes(journal));
 }
 
@@ -133,6 +153,7 @@ function readJournal(path: string): Journal {
 
 const isJournal = shape.record<Journal>({
   files: shape.list(shape.record<Journal['files'][number]>({ path: isPathInTree, sha512: isSha512Hex })),
+  remove: shape.optional(shape.list(isPathInTree)),
 });
 
 function isPathInTree(path: unknown): path is string {

@@ -50,6 +50,9 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     await reportFailure('Initech');
     // Pruning must keep the successor, which `verify` then looks for.
     expect((await runSigning(vendor, 'license', 'renew', '--customer', 'Initech')).code).toBe(0);
+    // It must also accept that a revocation has deleted the successors of the previous snapshot.
+    for (const command of ['issue --customer Hooli --tier basic --serial H-1', 'renew H-1', 'revoke H-1'])
+      expect((await runSigning(vendor, 'license', ...command.split(' '))).code, command).toBe(0);
 
     const output = { write: () => {} };
     for (const argv of [['prune', '--keep', '2'], ['verify'], ['backup', '--to', join(vendor.box, 'backup')]]) {

@@ -1,13 +1,15 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openSuccessors, parseLicenseKeys, signedLicense } from '@hypersync/entitlement';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { licenseToken } from '../../src/licenses.ts';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { licenseToken, revokeLicense } from '../../src/licenses.ts';
 import { LEDGER_PATH } from '../../src/licenses/records.ts';
+import { successorPathsIn } from '../../src/successors/superseded.ts';
 import { DAY, readHeads, successorDigestIn } from '../../src/tree/tuf-author.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { NOW, readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 import { cloneOf } from './clones.ts';
+import { entryName } from './entry-name.ts';
 
 let vendor: VendorBox;
 
@@ -32,6 +34,12 @@ async function readableBy(serial: string): Promise<readonly string[]> {
   const token = licenseToken(vendor.workspace, serial);
   const held = { token, license: signedLicense(token, keys) ?? ({ serial } as never) };
   return (await openSuccessors(held, keys, successors.entriesNear)).map((one) => one.license.serial);
+}
+
+/** Counts the files of the tree that hold an entry for a license, whether or not a snapshot lists them. */
+function filesWithEntryFor(serial: string): number {
+  const name = entryName(vendor, serial);
+  return [...readTree(vendor.workspace.paths.tree).values()].filter((text) => text.includes(name)).length;
 }
 
 /** Moves the root and targets keys out of the workspace. */
@@ -71,9 +79,80 @@ test('a revoked license gets no successor and is none, and neither does one whos
   for (const n of [1, 2]) await license('renew', `L-${n}`, '--serial', `L-${n + 1}`);
   await license('revoke', 'L-2');
   expect([await readableBy('L-1'), await readableBy('L-2')]).toEqual([['L-3'], []]);
+  expect([filesWithEntryFor('L-1'), filesWithEntryFor('L-2')]).toEqual([1, 0]);
   await succeed('keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
   await license('renew', 'L-3', '--extend-by', '0d');
   expect(successorDigestIn(readHeads(vendor.workspace.paths.tree).snapshot)).toBeUndefined();
+  expect([...successorPathsIn(vendor.workspace.paths.tree)]).toEqual([]);
+});
+
+test('the tree keeps the files of the last two snapshots, and a revocation deletes them even after a crash', async () => {
+  const { workspace, passphrase } = vendor;
+  const indexes = (): readonly string[] =>
+    [...successorPathsIn(workspace.paths.tree)].flatMap((path) => /(\w+)\.successors\.json$/.exec(path)?.[1] ?? []);
+  const listed: unknown[] = [];
+  for (const n of [1, 2, 3]) {
+    await license('renew', `L-${n}`, '--serial', `L-${n + 1}`);
+    listed.push(successorDigestIn(readHeads(workspace.paths.tree).snapshot)?.sha512);
+  }
+  expect(new Set(indexes())).toEqual(new Set(listed.slice(1)));
+
+  const onStep = (step: string): void => {
+    if (step.startsWith('remove')) throw new Error('power loss');
+  };
+  await expect(revokeLicense(workspace, passphrase, 'L-1', { onStep })).rejects.toThrow('power loss');
+  expect(await readableBy('L-2')).toEqual(['L-3', 'L-4']);
+  await succeed('publish', '--renew');
+  expect([indexes().length, filesWithEntryFor('L-1')]).toEqual([1, 0]);
+});
+
+test('the revocation of a license key withdraws its successors even if the ledger is damaged', async () => {
+  await license('renew', 'L-1', '--serial', 'L-2');
+  writeFileSync(join(vendor.workspace.paths.tree, LEDGER_PATH), '{');
+  expect(await succeed('publish', '--renew')).toContain('No successor was updated');
+  expect(successorPathsIn(vendor.workspace.paths.tree).size).toBe(2);
+  const { stderr } = await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
+  expect(stderr).toContain('All successors are withdrawn');
+  expect(successorPathsIn(vendor.workspace.paths.tree).size).toBe(0);
+});
+
+describe('a workspace that is restored from a backup', () => {
+  const inBox = (name: string): string => join(vendor.box, name);
+
+  /** Takes a backup, does more work, and restores the backup. The newest tree is left in `served`. */
+  async function restoreAfter(...commands: readonly (string | readonly string[])[]): Promise<void> {
+    const { directory, paths } = vendor.workspace;
+    await license('renew', 'L-1', '--serial', 'L-2');
+    cpSync(directory, inBox('backup'), { recursive: true });
+    for (const command of commands) await license(...(typeof command === 'string' ? command.split(' ') : command));
+    renameSync(paths.tree, inBox('served'));
+    rmSync(directory, { recursive: true });
+    renameSync(inBox('backup'), directory);
+  }
+
+  test.each([['--from'], ['--lost', '--seen']])('keeps the later successors with %s', async (...flags) => {
+    await restoreAfter('renew L-2 --serial L-3', 'change L-3 --tier Basic --serial L-4', 'revoke L-1');
+    expect(await succeed('recover', ...flags, inBox('served'))).not.toMatch(/warning: .*successors/);
+    expect([await readableBy('L-2'), filesWithEntryFor('L-1')]).toEqual([['L-3', 'L-4'], 0]);
+    await license('renew', 'L-4', '--serial', 'L-5');
+    expect(await readableBy('L-2')).toEqual(['L-3', 'L-4', 'L-5']);
+  });
+
+  test('says that it lacks a replaced license, and restores the successor once it has that', async () => {
+    const issue = ['issue', '--customer', 'Initech', '--tier', 'PRO', '--serial', 'I-1', '--out', inBox('I-1.jwt')];
+    await restoreAfter(issue, 'change I-1 --tier Basic --serial I-2');
+    const recover = ['recover', '--lost', '--seen', inBox('served')];
+    expect(await succeed(...recover, '--license', inBox('I-1.jwt'))).toContain('cannot be restored: 1.');
+    expect(await succeed(...recover)).toContain('restored the successors I-2');
+    expect([await readableBy('L-1'), await readableBy('I-1')]).toEqual([['L-2'], ['I-2']]);
+  });
+
+  test('says that the source lacks successors, and keeps those of the backup', async () => {
+    await restoreAfter('change L-2 --tier Basic --serial L-3');
+    for (const path of successorPathsIn(inBox('served'))) rmSync(inBox(`served/${path}`));
+    expect(await succeed('recover', '--lost', '--seen', inBox('served'))).toContain('lacks some of the successors');
+    expect(await readableBy('L-1')).toEqual(['L-2']);
+  });
 });
 
 test('a clone without tokens adds a successor and keeps the others, and a release keeps them all', async () => {
@@ -140,4 +219,5 @@ test.each([
     await succeed('keys', 'ceremony', 'sign', file, '--key', join(offline, `${id}.pem`), '--yes');
   await succeed('keys', 'ceremony', 'finish', file);
   expect([await readableBy('L-1'), await readableBy('I-1')]).toEqual([['L-2'], []]);
+  expect(filesWithEntryFor('I-1')).toBe(0);
 });
