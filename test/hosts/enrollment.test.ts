@@ -46,8 +46,9 @@ async function expectNoNode(host: Host) {
 }
 
 it('init refuses a Byzantine mechanism without enough founders, and leaves nothing', async () => {
-  const { code, stderr } = await h1.attempt(`${HYPERSYNC} init --mechanism simple-bft`);
-  expect([code, stderr]).toEqual([expect.any(Number), expect.stringContaining('Pass --expect 4')]);
+  for (const flag of ['', '--dry-run'])
+    expect((await h1.attempt(`${HYPERSYNC} init --mechanism simple-bft ${flag}`)).stderr).toContain('Pass --expect 4');
+  expect(await json(h1, `${HYPERSYNC} init --dry-run`)).toMatchObject({ node: 'h1', changed: true });
   await expectNoNode(h1);
 });
 
@@ -58,7 +59,9 @@ it('init founds a cluster with defaults, and is safe to repeat', async () => {
   const pid = await h1.unit('hypersync@h1', 'MainPID');
 
   expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false, members: ['h1'] });
-  expect((await h1.attempt('hypersync init --expect 4')).stderr).toContain('--expect can no longer apply');
+  expect(await json(h1, 'hyper-install --tier basic --init --dry-run')).toMatchObject({ node: 'h1', changed: false });
+  for (const command of ['hypersync init', 'hyper-install --init --dry-run'])
+    expect((await h1.attempt(`${command} --expect 4`)).stderr).toContain('--expect can no longer apply');
   expect(await h1.unit('hypersync@h1', 'MainPID')).toBe(pid);
   expect(await h1.unit('hypersync-updater@h1', 'ActiveState')).toBe('active');
   expect(await h1.read('/etc/hypersync/h1/node.yaml')).toContain('join: true');
@@ -79,7 +82,9 @@ it('other users cannot use the API, and the node cannot read the key of the CA',
 });
 
 it('a refused join names its cause, leaves nothing, and does not use up the invitation', async () => {
-  const { stderr } = await join(h2, await invite(), '--address 10.0.0.77');
+  const input = await invite();
+  expect(await json(h2, `${HYPERSYNC} join - --dry-run`, { input })).toMatchObject({ node: 'h2', changed: true });
+  const { stderr } = await join(h2, input, '--address 10.0.0.77');
   expect(stderr).toMatch(/HS-2904[^]*cannot connect to this host at 10.0.0.77:7000/);
   await expectNoNode(h2);
   expect((await json(h1, 'hypersync invite list')).invitations).toMatchObject([{ state: 'open', usedBy: [] }]);

@@ -10,6 +10,7 @@ import {
 } from '@hypersync/base/enrollment';
 import { decode, record, text } from '@hypersync/base/shape';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
+import { hasSetupDryRun } from '@hypersync/manifest/builds';
 import { namesIn } from '@hypersync/store';
 import type { Setup, Wanted } from '../command-line/request.ts';
 import { install, type InstallFlags } from '../commands/install.ts';
@@ -25,7 +26,7 @@ import {
 import { reportUnchanged } from '../desired/satisfied.ts';
 import { compareSource } from '../desired/source.ts';
 import { readInputText } from '../input-file.ts';
-import { installedTier } from '../installed.ts';
+import { activeManifest, installedTier } from '../installed.ts';
 import type { Plan } from '../planning/plan.ts';
 import { findLock } from '../releases/generation.ts';
 import { withChanged, type Result } from '../report.ts';
@@ -45,14 +46,15 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
   refuseOtherSource(context);
 
   const stage = enrollmentStage(context);
+  const generation = store.state().current;
   const installed = await captureResult(withMemberBundle(context), (installing) => {
     const tier = installedTier(context);
     if (stage !== null && tier !== null) return updateMember(installing, flags, tier);
     return invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation);
   });
   const changed = (await keepProxy(context)) || installed.result['changed'] === true;
-  if (settings.isDryRun === true) {
-    // The runtime may exist only in memory, so it cannot be asked.
+  const isDryRun = settings.isDryRun === true;
+  if (isDryRun && !canPreview(context, generation)) {
     const enrolls = stage === null || stage === 'joining';
     const next = enrolls ? `hypersync ${setup.kind} would then run.` : 'This host is already set up.';
     report.result({ ...installed.result, changed: changed || enrolls }, `${installed.text}\n${next}`);
@@ -65,6 +67,7 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
     args: [
       ...(invitation === null ? ['init'] : ['join', '-']),
       ...setup.args,
+      ...(isDryRun ? ['--dry-run'] : []),
       `--output=${report.form === 'text' ? 'text' : 'json'}`,
     ],
     input: invitation === null ? '' : formatInvitation(invitation),
@@ -75,6 +78,12 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
   if (result !== null) (changed ? withChanged(report) : report).result(result, '');
   else if (report.form === 'text') environment.stdout.write(stdout);
   return exitCode;
+}
+
+/** Whether the runtime that is on the disk is the one that would set the host up, and has a dry run for that. */
+function canPreview(context: Context, generationOnDisk: number | null): boolean {
+  const manifest = context.store.state().current === generationOnDisk ? activeManifest(context) : null;
+  return manifest !== null && hasSetupDryRun(manifest.runtime);
 }
 
 /** Saves a member's new license or source. Its cluster decides on the tier and the release, so those are refused. */

@@ -28,6 +28,15 @@ it("--init installs, passes its flags on, and prints only the runtime's result",
   expect(runs).toMatchObject([{ args: ['init', '--name=-x', '--expect=4', '--output=json'] }]);
 });
 
+it('a dry run of --init asks the runtime only if that is installed and has a dry run', async () => {
+  const { host, runs } = await createHost(64);
+  await host.publishRuntime('2.0.0', 'setup-dry-run');
+  expect(await host.json('--tier', 'core', '--init', '--dry-run')).toMatchObject({ code: 0, json: { changed: true } });
+  await host.run('--tier', 'core');
+  expect((await host.run('--tier', 'core', '--init', '--dry-run')).code).toBe(64);
+  expect(runs).toMatchObject([{ args: ['init', '--dry-run', '--output=text'] }]);
+});
+
 it("--init exits with the runtime's code", async () => {
   const { host } = await createHost(78);
   expect((await host.run('--tier', 'core', '--init')).code).toBe(78);

@@ -15,6 +15,7 @@ import { PARTIAL, viaApi } from './cluster.ts';
 
 const hosts = () => import('../commands/hosts/index.ts');
 
+const DRY_RUN = 'check the flags against this host, and change nothing';
 const NAME = "name of this host's node (default: the host name)";
 const CA_HASH = "trust the issuer's new CA, which must have this hash";
 const ISSUER_ADDRESS = "where the members reach it (default: the host of this member's address, port 7443)";
@@ -36,6 +37,7 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
     .option('--certificate-lifetime <duration>', LIFETIME)
     .option('--issuer-backup <file>', 'keep the CA and the clients of a former cluster, from hypersync issuer backup')
     .option('--new-cluster', 'found a cluster even if the members of another are calling this host')
+    .option('--dry-run', DRY_RUN)
     .addHelpText('after', INIT);
   addInvitations(addGroup('invite', 'issue, list and revoke the invitations with which other hosts join'));
   add<JoinFlags>(
@@ -49,6 +51,7 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
       'where other hosts reach this one (default: its address toward the cluster, port 7000)',
     )
     .option('--wait', 'wait until all founders have joined; a host that has already joined needs no file')
+    .addOption(new Option('--dry-run', DRY_RUN).conflicts('wait'))
     .addHelpText('after', JOIN);
   add<LeaveFlags>('leave', 'remove this host from its cluster, and delete its keys and data', async (context, flags) =>
     (await hosts()).leave(context, flags),

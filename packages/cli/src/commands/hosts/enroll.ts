@@ -302,6 +302,21 @@ export async function reportOutcome(
   return 0;
 }
 
+/** Prints the result of a dry run of `init` or `join`. A host without a node has no `stage`. */
+export function reportDryRun(
+  { report }: Context,
+  { name }: HostNode,
+  { address, stage = 'joining' }: { readonly address: string; readonly stage?: string },
+): number {
+  const changed = stage === 'joining';
+  const state = stage === 'founding' ? stage : 'member';
+  report.result(
+    { schemaVersion: 1, kind: 'enrollment', node: name, address, state, changed, mechanism: null, members: null },
+    `Node "${name}" at ${address} ${changed ? 'would be' : 'is already'} set up. This dry run has changed nothing.`,
+  );
+  return 0;
+}
+
 /** The smallest cluster that can tolerate a failure. */
 const FAULT_TOLERANT_SIZE = 3;
 

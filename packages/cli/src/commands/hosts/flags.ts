@@ -13,6 +13,7 @@ import { usageError } from '../../context.ts';
 export interface NodeIdentityFlags {
   readonly name?: string;
   readonly address?: string;
+  readonly dryRun?: boolean;
 }
 
 /** The default port on which a node listens for its peers. */

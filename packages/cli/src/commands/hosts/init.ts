@@ -12,7 +12,7 @@ import { absolute, integerFlag, usageError, type Context } from '../../context.t
 import { installedOn, requireDefaultMechanism } from '../../default-mechanism.ts';
 import { withInstallation } from '../../installation.ts';
 import { checkWritable, writeForCaller } from './caller-files.ts';
-import { reportOutcome, type Outcome } from './enroll.ts';
+import { reportDryRun, reportOutcome, type Outcome } from './enroll.ts';
 import { addressFlag, certificateLifetime, defaultHost, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
 import {
   hasIssuer,
@@ -25,7 +25,7 @@ import {
 } from './host-issuer.ts';
 import { HostNode, listenAddressesOf } from './host-node.ts';
 import { INVITATION_LIFETIME_MS } from './invite.ts';
-import { resume } from './join.ts';
+import { requireSameNode, resume } from './join.ts';
 import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
 import { removeNode, requireVacant } from './node-services.ts';
 
@@ -55,6 +55,7 @@ export async function init(context: Context, flags: InitFlags): Promise<number> 
   const file = flags.invitation === undefined ? null : absolute(context.environment, flags.invitation);
   requireServices(context, 'init');
   if (file !== null) checkInvitationFile(file);
+  if (flags.dryRun === true) return await previewInit(context, flags, expect);
 
   using _ = lockHost();
   const existing = HostNode.find();
@@ -66,16 +67,32 @@ export async function init(context: Context, flags: InitFlags): Promise<number> 
   return await reportOutcome(context, node, outcome, { changed, advice });
 }
 
-async function prepare(context: Context, flags: InitFlags, expect: number, lifetimeMs: number): Promise<HostNode> {
-  const { clock, random } = context.environment;
+async function previewInit(context: Context, flags: InitFlags, expect: number): Promise<number> {
+  const existing = HostNode.find();
+  if (existing === null) {
+    const { node, address } = await checkFounder(context, flags, expect);
+    return reportDryRun(context, node, { address });
+  }
+  requireSameRequest(context, flags, existing, expect);
+  requireSameNode(flags, existing);
+  return reportDryRun(context, existing, existing.enrollment);
+}
+
+/** Checks the flags of a host without a node, and returns what they name. It changes nothing. */
+async function checkFounder(context: Context, flags: InitFlags, expect: number) {
   const address = addressFlag(flags.address ?? defaultHost(), PEER_PORT);
   const node = new HostNode(nodeName(flags.name, address));
   requireVacant(node);
   const backup =
     flags.issuerBackup === undefined ? null : readBackup(absolute(context.environment, flags.issuerBackup));
-  if (backup !== null) requireUnexpired(backup.authorities[0]!, clock.now());
+  if (backup !== null) requireUnexpired(backup.authorities[0]!, context.environment.clock.now());
+  return { node, address, backup, mechanism: await chooseMechanism(context, flags.mechanism, expect) };
+}
+
+async function prepare(context: Context, flags: InitFlags, expect: number, lifetimeMs: number): Promise<HostNode> {
+  const { clock, random } = context.environment;
+  const { node, address, backup, mechanism } = await checkFounder(context, flags, expect);
   const { port } = parseAddress(address);
-  const mechanism = await chooseMechanism(context, flags.mechanism, expect);
   await discardUnusedIssuer(context);
   const ports = [...Object.values(listenAddressesOf(address)), `[::]:${port + ISSUER_PORT_OFFSET}`];
   {
@@ -155,21 +172,28 @@ function chooseMechanism(context: Context, named: string | undefined, expect: nu
   });
 }
 
-async function found(context: Context, flags: InitFlags, node: HostNode, expect: number): Promise<Outcome> {
+/** Refuses a repeated command that asks for another cluster than the one that this host has founded or begun. */
+function requireSameRequest(context: Context, flags: InitFlags, node: HostNode, expect: number): void {
   const { stage, command } = node.enrollment;
   if (command !== 'init')
     throw new HyperSyncError(codes.hostNotReady, `This host is already the member "${node.name}" of a cluster.`, {
       hint: 'To found another cluster here, first run sudo hypersync leave.',
     });
   if (stage === 'member') requireSameFounding(context, flags, node, expect);
-  // The issuer of a running cluster may have moved.
-  if (stage === 'member' || stage === 'left') return resume(context, flags, node, null);
+  if (stage === 'member' || stage === 'left') return;
   const state = HOST_ISSUER.readState();
   if (state.expect !== expect || (flags.mechanism ?? state.mechanism) !== state.mechanism)
     throw usageError(
       `This host is already founding a cluster of ${state.expect} with ${state.mechanism}.`,
       'To start over, run sudo hypersync leave --force on each founder.',
     );
+}
+
+async function found(context: Context, flags: InitFlags, node: HostNode, expect: number): Promise<Outcome> {
+  const { stage } = node.enrollment;
+  requireSameRequest(context, flags, node, expect);
+  // The issuer of a running cluster may have moved.
+  if (stage === 'member' || stage === 'left') return resume(context, flags, node, null);
 
   const { clock, random } = context.environment;
   using cleanup = new DisposableStack();

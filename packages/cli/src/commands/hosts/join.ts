@@ -10,7 +10,15 @@ import {
 import { probe } from '@hypersync/enrollment/ports';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { allOf } from '../../remote/read-stream.ts';
-import { completeMembership, enroll, followFounding, reportOutcome, withdraw, type Outcome } from './enroll.ts';
+import {
+  completeMembership,
+  enroll,
+  followFounding,
+  reportDryRun,
+  reportOutcome,
+  withdraw,
+  type Outcome,
+} from './enroll.ts';
 import { addressFlag, checkedName, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
 import { hasIssuer, ownAuthorityHash, ownIssuerAddress } from './host-issuer.ts';
 import { HostNode, listenAddressesOf } from './host-node.ts';
@@ -30,6 +38,7 @@ export async function join(context: Context, flags: JoinFlags, file: string | un
   if (flags.address !== undefined) addressFlag(flags.address, PEER_PORT);
   const invitation = file === undefined ? null : await readInvitation(context, file);
   requireServices(context, 'join');
+  if (flags.dryRun === true && invitation !== null) return previewJoin(context, flags, invitation);
 
   const changed = invitation !== null && (HostNode.find()?.enrollment.stage ?? 'joining') === 'joining';
   let outcome = invitation === null ? null : await joinWith(context, flags, invitation);
@@ -60,12 +69,27 @@ async function joinWith(context: Context, flags: JoinFlags, invitation: Invitati
   using _ = lockHost();
   const existing = HostNode.find();
   if (existing === null) return await enroll(context, await prepare(context, flags, invitation), invitation);
+  await requireSameCluster(context, existing, invitation);
+  return await resume(context, flags, existing, invitation);
+}
+
+async function previewJoin(context: Context, flags: JoinFlags, invitation: Invitation): Promise<number> {
+  const existing = HostNode.find();
+  if (existing === null) {
+    const { node, address } = await checkNewcomer(context, flags, invitation);
+    return reportDryRun(context, node, { address });
+  }
+  await requireSameCluster(context, existing, invitation);
+  requireSameNode(flags, existing);
+  return reportDryRun(context, existing, existing.enrollment);
+}
+
+async function requireSameCluster(context: Context, existing: HostNode, invitation: Invitation): Promise<void> {
   if (existing.enrollment.firstAuthority !== invitation.authority && !existing.trusts(invitation.authority))
     throw new HyperSyncError(codes.wrongCluster, `This host has the node "${existing.name}" of another cluster.`, {
       hint: 'To move the host to this cluster, first run sudo hypersync leave.',
     });
   if (existing.enrollment.stage === 'member') await refuseOthersPlace(context, existing, invitation);
-  return await resume(context, flags, existing, invitation);
 }
 
 /** A repeated join succeeds, which must not pass for the replacement of another member. */
@@ -93,25 +117,42 @@ async function refuseOthersPlace({ environment }: Context, node: HostNode, invit
  */
 export async function resume(
   context: Context,
-  { name, address }: NodeIdentityFlags,
+  flags: NodeIdentityFlags,
   node: HostNode,
   invitation: Invitation | null,
 ): Promise<Outcome> {
+  const { stage } = node.enrollment;
+  requireSameNode(flags, node);
+  if (stage === 'member' && (await withdraw(node)) === 'withdrawn') throw noLongerMember(node);
+  if (stage === 'joining') return enroll(context, node, invitation!);
+  return stage === 'founding' ? followFounding(context, node, { waits: false }) : completeMembership(context, node);
+}
+
+/** Refuses to go on with a node that has left, or that has another name or address than the flags give. */
+export function requireSameNode({ name, address }: NodeIdentityFlags, node: HostNode): void {
   const { stage, address: ownAddress } = node.enrollment;
   if ((name ?? node.name) !== node.name || addressFlag(address ?? ownAddress, PEER_PORT) !== ownAddress)
     throw new HyperSyncError(codes.hostNotReady, `This host already has the node "${node.name}" at ${ownAddress}.`, {
       hint: 'To start over, run sudo hypersync leave. To change only the address, run hypersync members update, and follow what it prints.',
     });
-  if (stage === 'left' || (stage === 'member' && (await withdraw(node)) === 'withdrawn'))
-    throw new HyperSyncError(codes.enrollmentRefused, `Node "${node.name}" is no longer a member of its cluster.`, {
-      hint: 'Run sudo hypersync leave to delete it. The host can then join with a new invitation.',
-    });
-  if (stage === 'joining') return enroll(context, node, invitation!);
-  return stage === 'founding' ? followFounding(context, node, { waits: false }) : completeMembership(context, node);
+  if (stage === 'left') throw noLongerMember(node);
 }
 
-/** Runs every check that changes nothing, and then installs the cluster's release and creates the node's keys. */
-async function prepare(context: Context, flags: JoinFlags, invitation: Invitation): Promise<HostNode> {
+function noLongerMember({ name }: HostNode): HyperSyncError {
+  return new HyperSyncError(codes.enrollmentRefused, `Node "${name}" is no longer a member of its cluster.`, {
+    hint: 'Run sudo hypersync leave to delete it. The host can then join with a new invitation.',
+  });
+}
+
+/** What a host without a node has learned from the checks that change nothing. */
+interface Newcomer {
+  readonly node: HostNode;
+  readonly address: string;
+  readonly cluster: ClusterDescription;
+  readonly issuer: IssuerClient;
+}
+
+async function checkNewcomer(context: Context, flags: JoinFlags, invitation: Invitation): Promise<Newcomer> {
   const { id, secret, authority } = invitation;
   const { interrupted: signal } = context.environment;
   const issuer = await whileIssuerRestarts(signal, () => IssuerClient.pinned(invitation.issuer, authority, signal));
@@ -121,11 +162,17 @@ async function prepare(context: Context, flags: JoinFlags, invitation: Invitatio
   requireVacant(node);
   await (await holdPorts(Object.values(listenAddressesOf(address))))[Symbol.asyncDispose]();
   await requireReachable(cluster);
+  return { node, address, cluster, issuer };
+}
 
+/** Runs every check that changes nothing, and then installs the cluster's release and creates the node's keys. */
+async function prepare(context: Context, flags: JoinFlags, invitation: Invitation): Promise<HostNode> {
+  const { node, address, cluster, issuer } = await checkNewcomer(context, flags, invitation);
   await adoptRelease(context, cluster);
   await runInstaller(context, ['services', 'install']);
   const { gid } = await idsOf(context, 'hypersync');
-  const issuerAddress = hasIssuer() && ownAuthorityHash() === authority ? ownIssuerAddress() : invitation.issuer;
+  const issuerAddress =
+    hasIssuer() && ownAuthorityHash() === invitation.authority ? ownIssuerAddress() : invitation.issuer;
   node.create({ address, issuer: issuerAddress, command: 'join' }, issuer.authorities, gid);
   return node;
 }

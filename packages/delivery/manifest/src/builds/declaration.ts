@@ -45,6 +45,11 @@ export function hasSafeDefaults({ files }: Build): boolean {
   return files.some(({ path }) => path === capabilityPath('safe-defaults'));
 }
 
+/** Whether a runtime's commands `init` and `join` have a dry run. */
+export function hasSetupDryRun({ files }: Build): boolean {
+  return files.some(({ path }) => path === capabilityPath('setup-dry-run'));
+}
+
 /** Returns the oldest feature version at which a runtime serves applications. It raises the earlier ones. */
 export function oldestServedVersion({ files }: Build): number {
   return Math.max(1, ...files.flatMap(({ path }) => SERVES_FROM.exec(path)?.[1] ?? []).map(Number));

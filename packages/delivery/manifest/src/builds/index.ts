@@ -11,6 +11,7 @@ export {
   downtimeOf,
   formatFiles,
   hasSafeDefaults,
+  hasSetupDryRun,
   oldestServedVersion,
   type Build,
   type RuntimeCapabilities,
