@@ -90,7 +90,8 @@ function offline(bytes: Uint8Array, ...more: readonly string[]): Promise<Run> {
   return host.json('--tier', 'core', '--offline', '/tmp/in.tgz', '--yes', ...more);
 }
 
-const online = (): Promise<Run> => host.json('--tier', 'core', '--yes');
+const online = (): Promise<Run> =>
+  host.json('--tier', 'core', '--yes', '--registry', host.environment().anchor!.registry);
 const filesOf = (bytes: Uint8Array): Files => new Map(unpackTarball(bytes, 'the bundle'));
 const INSTALLED = { code: 0, json: { kind: 'apply' } };
 const refused = (code: string) => ({ json: { error: { code } } });
