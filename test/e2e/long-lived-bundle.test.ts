@@ -227,7 +227,7 @@ describe('an online host', () => {
     await quarantine('gossip@1.0.0');
     await online();
     setDay(100);
-    expect(await offline(old)).toMatchObject({ code: 0, json: { changed: false } });
+    expect(await offline(old)).toMatchObject({ code: 0, json: { selfTest: null } });
     expect(fromUtf8(host.disk.readFile(`${ROOT}/trust/revocations.json`, 1e6))).toContain('unsafe');
   });
 

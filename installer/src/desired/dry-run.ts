@@ -2,9 +2,10 @@
  * @file `--dry-run` executes the real command with dependencies that change nothing, so that it takes the same
  * decisions and meets the same refusals.
  */
-import { nodeLockFiles, overlayFileSystem, type LockFiles } from '@hypersync/store';
+import { nodeLockFiles, type LockFiles } from '@hypersync/store';
 import type { InstallerEnvironment } from '../environment.ts';
 import type { Reporter } from '../report.ts';
+import { overlayFileSystem } from './overlay-file-system.ts';
 
 /** The calls of systemd's and SELinux's programs that only ask. */
 const QUERY = /^(systemctl list-units|semodule --list-modules|stat) /;

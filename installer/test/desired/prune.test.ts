@@ -1,6 +1,6 @@
 import { createFakeVendor, memoryLockFiles } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
-import { openJournal, type Job } from '../../src/updater/journal.ts';
+import { openJournal } from '../../src/updater/journal.ts';
 import { Upkeep } from '../../src/updater/upkeep.ts';
 import { contextOf, Host, ROOT } from '../fixture.ts';
 
@@ -47,7 +47,7 @@ it("keeps what a node, an unfinished upgrade or a container's revision needs, un
   const saveJob = async (isEnded: boolean): Promise<void> => {
     using journal = await openJournal(context, node);
     const choices = { choice: null, previousChoice: null };
-    await journal.save({ ...status, ...choices, release: 8, timeoutSeconds: 1, isOwnGeneration: true, isEnded } as Job);
+    await journal.save({ ...status, ...choices, release: 8, timeoutSeconds: 1, isOwnGeneration: true, isEnded });
   };
   await saveJob(false);
   await host.upgradeTimes(8);

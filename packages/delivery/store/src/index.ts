@@ -3,7 +3,6 @@
  */
 export type { FileSystem, FileStat } from './file-system.ts';
 export { nodeFileSystem } from './node-file-system.ts';
-export { overlayFileSystem } from './overlay-file-system.ts';
 export { nodeLockFiles, type LockFiles } from '@hypersync/base/lock-files';
 export {
   openStore,

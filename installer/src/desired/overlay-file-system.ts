@@ -1,4 +1,4 @@
-import type { FileStat, FileSystem } from './file-system.ts';
+import type { FileStat, FileSystem } from '@hypersync/store';
 
 /** A file, link or directory as the overlay sees it. */
 interface Entry {
@@ -33,6 +33,8 @@ class Overlay implements FileSystem {
   readonly #disk: FileSystem;
   readonly #checkWritable: (folder: string) => void;
   readonly #root: Entry = { ...created('directory', 0o755), origin: '' };
+  /** The directories whose mode was changed in memory, so that the disk says nothing about the access to them. */
+  readonly #unlocked = new WeakSet<Entry>();
 
   constructor(disk: FileSystem, checkWritable: (folder: string) => void) {
     this.#disk = disk;
@@ -122,9 +124,6 @@ class Overlay implements FileSystem {
     if (origin !== null) return this.#disk.freeBytes(origin || '/');
     return this.freeBytes(path.slice(0, path.lastIndexOf('/')));
   }
-
-  /** The directories whose mode was changed in memory, so that the disk says nothing about the access to them. */
-  readonly #unlocked = new WeakSet<Entry>();
 
   #add(path: string, entry: Entry): void {
     if (this.stat(path) !== null) throw systemError('EEXIST', path);
