@@ -77,7 +77,7 @@ it('refuses a migration to a mechanism that was uninstalled after the node had s
   const mapping = vendor.path('vendor/manifests/tier-mapping.json');
   writeFileSync(mapping, readFileSync(mapping, 'utf8').replace(/("id": "quorum".*)"basic"/, '$1"qm-imperium"'));
   await vendor.publish('publish');
-  expect(await install('--tier', 'pro', '--yes')).toMatchObject({ code: 0 });
+  expect(await install('--tier', 'pro', '--channel', 'stable', '--yes')).toMatchObject({ code: 0 });
   const { json } = await command('migrate', 'start', '--to', 'quorum', '--allow-weaker');
   expect(json.error.message).toContain('has no plugin for quorum, so the node could not restart');
 });
