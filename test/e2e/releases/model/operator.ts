@@ -1,4 +1,5 @@
 /** @file A PRO host that follows a channel, and what its operator expects of upgrades and rollbacks. */
+import { fromUtf8 } from '@hypersync/base';
 import { hasJoined, releaseFor } from '@hypersync/manifest';
 import { expect } from 'vitest';
 import { ROOT } from '../../../../installer/test/fixture.ts';
@@ -87,8 +88,11 @@ export class Operator {
   async rollBack(seen: Observation): Promise<void> {
     if (this.#previous === null || seen.channels[this.#channel] === undefined) return;
     // A repair adds a generation that runs the same, which the rollback must pass over.
-    this.#host.file(`${ROOT}/${this.#host.current}/seal.json`, '{}');
+    const seal = `${ROOT}/${this.#host.current}/seal.json`;
+    const intact = fromUtf8(this.#host.disk.readFile(seal, 1 << 20));
+    this.#host.file(seal, '{}');
     await this.#host.run('upgrade', '--yes');
+    this.#host.file(seal, intact);
     const { release } = await this.#host.ok('rollback', '--yes');
     expect(
       runs(seen, release) === runs(seen, this.#previous),
