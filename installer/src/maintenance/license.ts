@@ -1,8 +1,16 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { endDates, licenseDates, licenseState, type License, type LicenseKeySet } from '@hypersync/entitlement';
+import {
+  endDates,
+  licenseDates,
+  licensee,
+  licenseState,
+  type License,
+  type LicenseKeySet,
+} from '@hypersync/entitlement';
 import { parseTier, tierName } from '@hypersync/manifest';
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
 import { type Context } from '../context.ts';
+import { compareSource } from '../desired/source.ts';
 import { upgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
 import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { FREE_TIER, activeManifest } from '../installed.ts';
@@ -29,10 +37,15 @@ type LicenseFlags = Readonly<Record<'replace' | 'force' | 'refresh', boolean>>;
  * Unless `refresh` is set, it uses only the signed metadata on this host. It changes no generation.
  */
 export async function license(context: Context, flags: LicenseFlags): Promise<number> {
-  const { settings } = context;
+  const { settings, store } = context;
   requireInstallation(context);
   const token = flags.replace && settings.license !== null ? await readToken(settings.license) : null;
-  if (flags.refresh) await fetchSuccessors(context, token);
+  if (flags.refresh) {
+    await fetchSuccessors(context, token);
+    // The host now refuses the metadata of the bundle that it has remembered, so the newer bundle takes its place.
+    const { isChange, save } = compareSource(context);
+    if (!isChange && save !== null) await store.write('license', save, { waitMs: settings.waitMs });
+  }
   return update(context, token, flags);
 }
 
@@ -120,7 +133,7 @@ async function verifyNew(
 
 function refuseOtherCustomer(renewed: License, before: License): void {
   if (renewed.customer === before.customer) return;
-  const message = `License ${renewed.serial} is for ${renewed.customer}, but this installation is licensed to ${before.customer}.`;
+  const message = `License ${renewed.serial} is for ${licensee(renewed)}, but this installation is licensed to ${licensee(before)}.`;
   throw new HyperSyncError(codes.licenseOfOtherCustomer, message);
 }
 

@@ -92,6 +92,17 @@ it('saves a successor with --refresh or from a bundle that another customer has 
   expect(offline.json).toMatchObject({ changed: true, license: { serial: 'L-3' } });
 });
 
+it('goes on with the bundle that has brought a successor, because it refuses the earlier one from then on', async () => {
+  await host.run('bundle', '--out', '/tmp/first.tgz');
+  await host.run('upgrade', '--offline', '/tmp/first.tgz');
+  await replace(first, 'pro');
+  const connected = new Host(vendor);
+  await connected.run('bundle', '--tier', 'pro', '--license', writeSecret(first), '--out', '/tmp/next.tgz');
+  host.disk.writeFile('/tmp/next.tgz', connected.disk.readFile('/tmp/next.tgz', 1 << 26), 0o644);
+  expect((await host.json('license', '--offline', '/tmp/next.tgz')).json.changed).toBe(true);
+  expect(await host.run('upgrade')).toMatchObject({ code: 0, stderr: expect.stringContaining('/tmp/next.tgz') });
+});
+
 it('takes nothing that is sealed for another license, is revoked or has not started', async () => {
   await replace(await vendor.license('pro', { customer: 'Globex', serial: 'G-1' }), 'pro', { customer: 'Globex' });
   vendor.revokedSerials.push('L-3');

@@ -1,5 +1,5 @@
 import { examples } from '@hypersync/base/command-line';
-import type { AuthorizerFlags } from '../remote/authorizers.ts';
+import type { LicenseFlags } from '../commands/license/index.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
 import { asSetting, viaApi } from './cluster.ts';
@@ -15,10 +15,10 @@ export function addLicense(addGroup: AddGroup): void {
     ),
   ).addHelpText('after', examples('hypersync license show'));
   asSetting(
-    add<AuthorizerFlags>(
+    add<LicenseFlags>(
       'set <file>',
       'give a license to all members, including those that are down or join later',
       async (context, flags, [file]) => (await online()).setLicense(context, flags, file!),
-    ),
+    ).option('--force', 'accept a license of another customer'),
   ).addHelpText('after', examples('hypersync license set renewed.jwt'));
 }

@@ -66,6 +66,7 @@ function withTarget(command: Command): Command {
     .option('--channel <channel>', 'channel that the hosts then follow (default: their saved channel or pin)')
     .option('--tier <tier>', 'tier to move to, up or down; the hosts keep their release')
     .option('--license <file>', 'license for that tier (default: the present one, or its successor)')
+    .option('--force', 'with --license: accept a license of another customer')
     .option('--mechanism <id>', 'with --tier: mechanism to migrate to, first if the tier lacks the running one')
     .option('--allow-weaker', 'with --mechanism: accept the losses that the plan lists');
 }

@@ -116,7 +116,9 @@ describe('the schedule', () => {
     ];
     for (const flags of [...bad, '--endpoint https://s3.example', '--keep 9 --to cluster/a/node.yaml/x'])
       expect(await member.json(`backups schedule ${flags}`), flags).toMatchObject({ kind: 'error' });
-    expect(await member.json('backups schedule')).toEqual(before);
+    expect(await member.json('backups schedule')).toEqual({ ...before, changed: false });
+    expect(await member.json('backups schedule --keep 4 --dry-run')).toMatchObject({ changed: true, keep: 4 });
+    expect(await member.json('backups schedule --keep 3')).toMatchObject({ changed: false, keep: 3 });
     expect(readFileSync(join(member.folder, 'node.yaml'))).toEqual(nodeFile);
 
     writeFileSync(join(member.folder, 'backups.json'), '{"secret": hunter2');

@@ -51,7 +51,7 @@ export const ENTITLEMENT_ERRORS = {
   'HS-1307': {
     title: 'License is revoked',
     cause: 'The vendor has revoked the serial number of this license.',
-    hint: 'Ask your vendor for a new license. Running nodes keep running, but cannot start again with this license.',
+    hint: 'Ask your vendor for a new license, and run hyper-install license FILE. Running nodes keep running, but cannot start again with this license.',
     exit: 77,
     http: 401,
   },

@@ -40,6 +40,14 @@ export const VENDOR_LICENSE_ERRORS = {
     exit: 78,
     http: 409,
   },
+  'HS-1755': {
+    title: 'Revocation would undo a downgrade',
+    cause:
+      'The license has replaced one with a higher tier or node limit, which is valid again once nothing replaces it.',
+    hint: 'First revoke the licenses that the message names. To undo the downgrade instead, run hyper-publish license change.',
+    exit: 65,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -49,4 +57,5 @@ export const VENDOR_LICENSE_CODES = {
   licenseAmbiguous: 'HS-1752',
   licenseRecordDamaged: 'HS-1753',
   lineEndsConverted: 'HS-1754',
+  revocationUndoesDowngrade: 'HS-1755',
 } as const satisfies Record<string, keyof typeof VENDOR_LICENSE_ERRORS>;

@@ -10,6 +10,12 @@ import type { Remote } from '../../remote/remote.ts';
 import { plain, quotedList, table } from '../../report.ts';
 import { licenseLines } from './notices.ts';
 
+export interface LicenseFlags extends AuthorizerFlags {
+  readonly force?: boolean | undefined;
+}
+
+const IF_REVOKED =
+  'If their old license is revoked, they cannot start, so first run hyper-install license FILE on their hosts.';
 const POLL_MS = 250;
 /** The members that are up take a license within seconds. An updater may first have to wait for a command to end. */
 const MAX_POLLS = 120;
@@ -27,7 +33,7 @@ export async function showLicense(context: Context, flags: NodeFlags): Promise<n
 }
 
 /** Gives the cluster a license, and waits until the members that are up use it. */
-export async function setLicense(context: Context, flags: AuthorizerFlags, file: string): Promise<number> {
+export async function setLicense(context: Context, flags: LicenseFlags, file: string): Promise<number> {
   const body = { license: readLicenseFile(context, file), dryRun: flags.dryRun === true };
   const { status, license, changed } = await giveLicense(context, flags, file, body);
   const name = `license ${license.serial}`;
@@ -38,19 +44,22 @@ export async function setLicense(context: Context, flags: AuthorizerFlags, file:
   const notices = status.notices.filter(({ member, state }) => state !== 'differs' && !absent.includes(member));
   return print(context, { ...status, notices }, true, [
     `The cluster has ${name}.`,
-    ...(absent.length === 0 ? [] : [`These members are down, and take it when they return: ${quotedList(absent)}.`]),
+    ...(absent.length === 0
+      ? []
+      : [`These members are down, and take it when they return: ${quotedList(absent)}.`, IF_REVOKED]),
   ]);
 }
 
 /** @throws HS-2805 if the cluster refuses the license, or HS-2806 if a member that is up does not take it. */
 export async function giveLicense(
   context: Context,
-  flags: AuthorizerFlags,
+  flags: LicenseFlags,
   file: string,
   body: { readonly license: string; readonly dryRun: boolean },
 ): Promise<{ readonly status: LicenseStatus; readonly license: LicenseSummary; readonly changed: boolean }> {
-  const remotes = await authorizersOf(context, flags, { words: ['license', 'set', file], flags: {} });
-  const answers = await Promise.all(remotes.map((remote) => remote.call('setLicense', { body })));
+  const { force } = flags;
+  const remotes = await authorizersOf(context, flags, { words: ['license', 'set', file], flags: { force } });
+  const answers = await Promise.all(remotes.map((remote) => remote.call('setLicense', { body: { ...body, force } })));
   const [{ license }, remote] = [answers[0]!, remotes[0]!];
   const isWaiting = !body.dryRun && flags.partial !== true;
   const status = await (isWaiting ? awaitLicense(context, remote, license.serial) : remote.call('getLicense'));

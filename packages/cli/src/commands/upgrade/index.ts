@@ -23,7 +23,7 @@ import {
 import { migrate, planMigration, type MigrationFlags, type PendingMigration } from './migration.ts';
 import { UpgradeWatcher, type FollowedStatus, type Sighting } from './watcher.ts';
 
-export interface UpgradeFlags extends MigrationFlags, Pick<UpgradeTarget, 'release' | 'channel' | 'tier'> {
+export interface UpgradeFlags extends MigrationFlags, Pick<UpgradeTarget, 'release' | 'channel' | 'tier' | 'force'> {
   /** The path of a license file. */
   readonly license?: string;
   readonly yes?: boolean;
@@ -128,8 +128,8 @@ async function takeLicense(context: Context, flags: UpgradeFlags, { license }: U
 }
 
 function commandOf(flags: UpgradeFlags): EpochChange {
-  const { release, channel, tier, license, mechanism, allowWeaker, allowDowntime, soak, stepTimeout } = flags;
-  const target = { release, channel, tier, license, mechanism, allowWeaker };
+  const { release, channel, tier, license, force, mechanism, allowWeaker, allowDowntime, soak, stepTimeout } = flags;
+  const target = { release, channel, tier, license, force, mechanism, allowWeaker };
   return { words: ['upgrade'], flags: { ...target, allowDowntime, soak, stepTimeout, yes: true } };
 }
 
@@ -183,7 +183,7 @@ async function attach(context: Context, flags: NodeFlags): Promise<Sighting & { 
 }
 
 function targetOf(context: Context, flags: UpgradeFlags): UpgradeTarget {
-  const { release, channel, tier, license, mechanism, allowWeaker } = flags;
+  const { release, channel, tier, license, force, mechanism, allowWeaker } = flags;
   if (release !== undefined && channel !== undefined)
     throw usageError('--release and --channel cannot be given together.');
   if (tier === undefined && license !== undefined)
@@ -196,12 +196,14 @@ function targetOf(context: Context, flags: UpgradeFlags): UpgradeTarget {
       '--mechanism needs --tier.',
       `To keep the tier, run ${shellCommand(['migrate', 'start'], { to: mechanism })}.`,
     );
+  if (license === undefined && force === true) throw usageError('--force needs --license.');
   if (mechanism === undefined && allowWeaker === true) throw usageError('--allow-weaker needs --mechanism.');
   return {
     ...(release !== undefined && { release }),
     ...(channel !== undefined && { channel }),
     ...(tier !== undefined && { tier: parseTier(tier) }),
     ...(license !== undefined && { license: readLicenseFile(context, license) }),
+    ...(force === true && { force }),
   };
 }
 

@@ -1,10 +1,12 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import { graceEnd, NO_END } from '@hypersync/entitlement';
+import { parseTier, tierCovers } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 import { cleanName } from './customers.ts';
 import { findLicense, licensesIn, licensesOf, type IssuedLicense } from './list.ts';
-import { readLedger, requireRecords } from './records.ts';
+import { readLedger, replacedSerials, requireRecords } from './records.ts';
 
 /** Revokes a license by publishing its serial number in the signed `license-keys.json`. */
 export async function revokeLicense(
@@ -16,7 +18,9 @@ export async function revokeLicense(
   return changeCatalog(workspace, passphrase, options, async (before) => {
     requireRecords(workspace);
     const all = licensesIn(workspace, readLedger(workspace), before.revokedSerials);
-    noteRemaining(workspace, findLicense(all, serial), all);
+    const license = findLicense(all, serial);
+    if (!license.revoked) refuseUndoingDowngrade(license, all, workspace.clock.now());
+    noteRemaining(workspace, license, all);
     if (before.revokedSerials.includes(serial)) return { state: before, artifacts: [], isRevocation: true };
     return {
       state: { ...before, revokedSerials: byLatestEnd([...before.revokedSerials, serial], all) },
@@ -24,6 +28,28 @@ export async function revokeLicense(
       isRevocation: true,
     };
   });
+}
+
+/** A revoked license replaces nothing, so its revocation would bring back the earlier licenses and their terms. */
+function refuseUndoingDowngrade(license: IssuedLicense, all: readonly IssuedLicense[], now: number): void {
+  const { serial, customer, tier, nodes, notBefore } = license.terms;
+  const own = licensesOf(all, customer);
+  if (notBefore > now || own.some((other) => !other.revoked && replacedSerials(other).includes(serial))) return;
+  const earlier = new Set(replacedSerials(license));
+  for (const one of earlier)
+    for (const other of replacedSerials(own.find(({ terms }) => terms.serial === one) ?? license)) earlier.add(other);
+  const revived = own
+    .filter(({ terms, revoked }) => earlier.has(terms.serial) && !revoked && graceEnd(terms) > now)
+    .filter(
+      ({ terms }) =>
+        !tierCovers(parseTier(tier), parseTier(terms.tier)) || (nodes > 0 && (terms.nodes || Infinity) > nodes),
+    )
+    .map(({ terms }) => terms.serial);
+  if (revived.length === 0) return;
+  throw new HyperSyncError(
+    codes.revocationUndoesDowngrade,
+    `Revoking ${serial} would put the larger terms of ${revived.join(', ')} back in force. Nothing was revoked.`,
+  );
 }
 
 /**

@@ -75,6 +75,15 @@ test('a renewal, a change and a license that ends a trial are published at once,
   expect(readTree(vendor.workspace.paths.tree)).toEqual(after);
 });
 
+test('a downgrade can be revoked only after the licenses that it would bring back', async () => {
+  await license('renew', 'L-1', '--serial', 'L-2');
+  await license('change', 'L-2', '--tier', 'Basic', '--serial', 'L-3');
+  await license('revoke', 'L-2');
+  await expect(license('revoke', 'L-3')).rejects.toThrow(/HS-1755.*terms of L-1 back/s);
+  expect(await readableBy('L-1')).toEqual(['L-3']);
+  for (const serial of ['L-1', 'L-3']) await license('revoke', serial);
+});
+
 test('a revoked license gets no successor and is none, and neither does one whose key is revoked', async () => {
   for (const n of [1, 2]) await license('renew', `L-${n}`, '--serial', `L-${n + 1}`);
   await license('revoke', 'L-2');

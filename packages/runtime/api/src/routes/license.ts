@@ -7,13 +7,13 @@ import type { LicenseChange } from '../rest.ts';
 export const getLicense: Handler = async (_call, { node }) => licensesOf(node()).status;
 
 export const setLicense: Handler = async ({ body, caller }, { node, audit }) => {
-  const { license: text, dryRun = false } = body as LicenseChange;
+  const { license: text, dryRun = false, force = false } = body as LicenseChange;
   const [licenses, token] = [licensesOf(node()), tokenIn(text)];
-  const checked = await licenses.give(token, { dryRun: true });
+  const checked = await licenses.give(token, { dryRun: true, force });
   if (dryRun) return checked;
   const { serial, tier } = checked.license;
   if (checked.changed) await audit?.record({ by: caller.name, event: 'license.given', facts: { serial, tier } });
-  await licenses.give(token, { dryRun: false });
+  await licenses.give(token, { dryRun: false, force });
   return checked;
 };
 

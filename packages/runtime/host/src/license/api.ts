@@ -44,6 +44,13 @@ export interface LicenseStatus {
   readonly notices: readonly LicenseNotice[];
 }
 
+/** How to give a license to a cluster. */
+export interface GiveOptions {
+  readonly dryRun: boolean;
+  /** Accepts a license of another customer than the present one. */
+  readonly force: boolean;
+}
+
 /** The license of a cluster, as one member sees it. */
 export interface Licenses {
   readonly status: LicenseStatus;
@@ -53,8 +60,5 @@ export interface Licenses {
    * @returns Its terms, and whether a member had another license.
    * @throws HS-2805 if the cluster cannot use it.
    */
-  give(
-    token: string,
-    options: { readonly dryRun: boolean },
-  ): Promise<{ readonly license: LicenseSummary; readonly changed: boolean }>;
+  give(token: string, options: GiveOptions): Promise<{ readonly license: LicenseSummary; readonly changed: boolean }>;
 }

@@ -5,7 +5,7 @@ import { expiryOf, licensee, type License } from '@hypersync/entitlement';
 import type { NodeId } from '@hypersync/interface';
 import type { FollowedLicense } from '../plugins/follow-license.ts';
 import { licenseWarning, type LicenseWarning } from '../plugins/license-warning.ts';
-import type { LicenseNotice, Licenses, LicenseStatus, LicenseSummary, MemberLicense } from './api.ts';
+import type { GiveOptions, LicenseNotice, Licenses, LicenseStatus, LicenseSummary, MemberLicense } from './api.ts';
 import { isLicenseOffer, type ClusterLicense, type LicenseOffer, type Membership } from './cluster-license.ts';
 
 /** The license that a member uses. */
@@ -106,12 +106,13 @@ export class LicenseExchange implements Licenses {
     return { members, notices: reports.flatMap(([id, report]) => noticesOf(id, report, differ)) };
   }
 
-  async give(token: string, { dryRun }: { readonly dryRun: boolean }): ReturnType<Licenses['give']> {
+  async give(token: string, { dryRun, force }: GiveOptions): ReturnType<Licenses['give']> {
     const { host, license } = this.#deps;
     const cluster = this.#cluster();
     await host.reload();
     await license.followHost();
-    const refusal = await license.refusalOf(token, cluster, 'upgrade');
+    const refusal =
+      (await license.refusalOf(token, cluster, 'upgrade')) ?? (force ? null : this.customerRefusal(token));
     if (refusal !== null) {
       const { code, message, hint } = refusal;
       throw new HyperSyncError(codes.licenseRefused, message, { hint, details: { reason: code } });
@@ -121,6 +122,17 @@ export class LicenseExchange implements Licenses {
     const changed = this.status.members.some((member) => (member.license ?? given).serial !== given.serial);
     if (!dryRun) await license.give(token, cluster);
     return { license: given, changed };
+  }
+
+  /** Refuses a license of another customer than this member's, which is most likely the wrong file. */
+  customerRefusal(token: string): HyperSyncError | null {
+    const { host } = this.#deps;
+    const [given, present] = [host.termsOf(token), host.limits().license];
+    if (given === null || present === null || given.customer === present.customer) return null;
+    const message = `License ${given.serial} is for ${licensee(given)}, but the cluster is licensed to ${licensee(present)}.`;
+    return new HyperSyncError(codes.licenseOfOtherCustomer, message, {
+      hint: 'Check that you have the right file. If the cluster has changed hands, pass --force.',
+    });
   }
 
   #cluster(): NonNullable<ReturnType<LicenseExchangeDeps['cluster']>> {

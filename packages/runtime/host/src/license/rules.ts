@@ -52,7 +52,7 @@ export function refusalOf(
   if (refusal !== null) {
     const lower = tierName(parseTier(license.tier));
     return new HyperSyncError(codes.notEntitled, `${name} covers ${lower}, but the cluster runs ${tierName(tier)}.`, {
-      hint: `To move to ${lower}, ${steps().changeTier(lower, action === 'upgrade' ? 'FILE' : undefined)}.`,
+      hint: `To move to ${lower}, ${steps().changeTier(lower, action === 'upgrade' ? 'FILE' : undefined)}. If ${lower} lacks the running mechanism, the cluster must also migrate, as with --mechanism NAME.`,
     });
   }
   if (license.nodes > 0 && members > license.nodes) {

@@ -39,6 +39,8 @@ export interface UpgradeTarget {
   readonly tier?: string;
   /** A license token for `tier`, which becomes the cluster's. The default is the present one or its successor. */
   readonly license?: string;
+  /** Accepts a license of another customer. */
+  readonly force?: boolean;
 }
 
 /** An upgrade to plan. */

@@ -47,6 +47,7 @@ const TARGET: OptionRules<UpgradeTarget> = {
   isAsked: 'boolean?',
   tier: 'string?',
   license: 'string?',
+  force: 'boolean?',
 };
 const REQUEST: OptionRules<UpgradeRequest> = {
   by: 'string',
@@ -112,11 +113,14 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     await this.#awaitScheduledEpoch();
     this.requireIdle();
     const { tier } = wanted;
-    return planOf(answers, this.#cluster(), this.#deps.mechanism(), {
+    const plan = planOf(answers, this.#cluster(), this.#deps.mechanism(), {
       stopped: wanted.stopped,
       tier,
       migratesTo: request.mechanism,
     });
+    const { license, force = false } = request;
+    const refusal = license === undefined || force ? null : this.#deps.licenses?.customerRefusal(license);
+    return refusal ? { ...plan, problems: [...plan.problems, `${refusal.message} ${refusal.hint}`] } : plan;
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
@@ -181,7 +185,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     const { license } = upgrade.selector;
     const hasFinished = end?.outcome === 'done' && before?.upgrade.id === upgrade.id && before.end === null;
     if (hasFinished && license !== undefined)
-      this.#deps.licenses?.give(license, { dryRun: false }).catch(this.#onError);
+      this.#deps.licenses?.give(license, { dryRun: false, force: true }).catch(this.#onError);
   }
 
   #cluster(): ClusterView {

@@ -60,8 +60,8 @@ class Member {
     if (asked.replaces === (saved && this.host.termsOf(saved)!.serial)) this.host.save(asked.token);
   }
 
-  give(token: string, dryRun = false) {
-    return this.licenses.give(token, { dryRun });
+  give(token: string, dryRun = false, force = token === foreign || this.serial === 'foreign') {
+    return this.licenses.give(token, { dryRun, force });
   }
 }
 
@@ -170,6 +170,7 @@ it('leaves the license of a lower tier in place while the hosts change their tie
 it.each([
   ['truncated', async () => renewed.slice(0, -20), /invalid/],
   ['revoked', () => issue('revoked', 'pro', { sequence: 3 }), /revoked/],
+  ['of another customer', () => issue('l', 'pro', { customer: 'Other' }), /is for Other.*--force/],
   ['superseded', async () => paid, /already has license renewed/],
   ['for a lower tier', () => issue('l', 'basic', { sequence: 3 }), /upgrade --tier Basic --license FILE/],
   ['for fewer nodes', () => issue('l', 'pro', { sequence: 3, nodes: 1 }), /remove 2 of them/],
@@ -190,7 +191,11 @@ it('names the next step for a successor that the cluster cannot use', async () =
   members[0].updater = { type: 'updater', job: null, successor: lower };
   await cluster.settle();
   expect(members[1].licenses.status.notices).toEqual([
-    { member: 'n1', state: 'replaced', message: expect.stringMatching(/hypersync upgrade --tier Basic\.$/) },
+    {
+      member: 'n1',
+      state: 'replaced',
+      message: expect.stringMatching(/hypersync upgrade --tier Basic\. .*--mechanism/),
+    },
   ]);
 });
 

@@ -40,8 +40,12 @@ export const LICENSE_SCHEMAS: Readonly<Record<string, Schema>> = {
   }),
   LicenseChange: object(
     'The license to give to the cluster.',
-    { license: LICENSE_TOKEN, dryRun: flag('Checks the license, and changes nothing.') },
-    ['dryRun'],
+    {
+      license: LICENSE_TOKEN,
+      dryRun: flag('Checks the license, and changes nothing.'),
+      force: flag('Accepts a license of another customer than the present one.'),
+    },
+    ['dryRun', 'force'],
   ),
   LicenseGiven: object('The license that the cluster was given.', {
     license: ref('LicenseSummary'),

@@ -23,6 +23,7 @@ const TARGET = {
     description:
       'A license for `tier`, which becomes that of the cluster. The default is the present one or its successor.',
   },
+  force: flag('Accepts a license of another customer than the present one.'),
 };
 
 const START_OPTIONS = {
