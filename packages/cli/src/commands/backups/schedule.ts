@@ -32,8 +32,8 @@ export interface ScheduleFlags extends NodeFlags, ChangeFlags {
 
 const DEPOSIT_MS = 10_000;
 
-/** Drops the fields that are undefined, as the file does. */
-const stored = (settings: BackupSettings): unknown => JSON.parse(JSON.stringify(settings));
+/** Returns the settings as their file holds them. */
+const stored = (settings: BackupSettings): unknown => JSON.parse(JSON.stringify({ schemaVersion: 1, ...settings }));
 
 /** Shows this member's backup settings, after changing those that the flags name. */
 export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
