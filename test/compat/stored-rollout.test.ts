@@ -69,7 +69,7 @@ describe.for(RELEASES.filter(isSince030))('the rollout that $version stored', (r
     });
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
       const plan = await copy.install(current.installer, 'plan', '--registry', url);
-      expect(plan).toMatchObject({ release: 2, name: ROLLOUT.name, pinned: true, changed: false });
+      expect(plan).toMatchObject({ release: 2, name: ROLLOUT.name, pinned: true, records: [], downloadBytes: 0 });
       const update = await copy.install(current.installer, 'self-update', '--check', '--registry', url);
       expect(update).toMatchObject({ outcome: 'up-to-date' });
     });
