@@ -47,8 +47,10 @@ export function upgradeAdvice(context: Context, license: License): string {
 }
 
 /** Names the step for a cluster, and then the one for this host alone. In a container, the two are the same. */
-function changeTierAdvice({ settings: { license } }: Context, tier: TierId, onThisHost: string): string {
+function changeTierAdvice({ settings: { license, offline } }: Context, tier: TierId, onThisHost: string): string {
   if (isInContainer()) return `To move to ${tierName(tier)} ${onThisHost}`;
   const file = license !== null && 'file' in license ? shellWord(license.file) : undefined;
-  return `To move a cluster to ${tierName(tier)}, ${steps().changeTier(tier, file)}. To move a host without a node ${onThisHost}`;
+  const bundle =
+    offline === null ? '' : `A bundle holds one tier, so first replace ${offline} with one of ${tierName(tier)}. `;
+  return `${bundle}To move a cluster to ${tierName(tier)}, ${steps().changeTier(tier, file)}. To move a host without a node ${onThisHost}`;
 }

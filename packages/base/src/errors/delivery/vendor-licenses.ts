@@ -44,7 +44,7 @@ export const VENDOR_LICENSE_ERRORS = {
     title: 'Revocation would undo a downgrade',
     cause:
       'The license has replaced one with a higher tier or node limit, which is valid again once nothing replaces it.',
-    hint: 'First revoke the licenses that the message names. To undo the downgrade instead, run hyper-publish license change.',
+    hint: 'First revoke the licenses that the message names. To undo the downgrade instead, run hyper-publish license change SERIAL --tier TIER.',
     exit: 65,
     http: 409,
   },

@@ -138,7 +138,7 @@ async function extend({ workspace, keyring, ledger, request }: Job, old: IssuedL
   const { serial } = old.terms;
   if (!hasEnd(old.terms)) {
     throw new HyperSyncError(codes.licenseNotRenewable, `${serial} has no end, so it needs no renewal.`, {
-      hint: 'To change its tier or node limit, run hyper-publish license change.',
+      hint: 'To change its tier, run hyper-publish license change SERIAL --tier TIER. For its node limit, pass --nodes.',
     });
   }
   if (request.expires !== undefined && request.expires < old.terms.expires)
