@@ -168,11 +168,14 @@ it('refuses the changes that would lose the data keys, also if the members that 
   expect((await run('personal-data erase bob --yes')).code).toBe(83);
   await services[1]!.close();
   expect((await run('members remove n1')).err).toMatch(/data keys of personal data without a majority.*n2, n3/);
-  await enable(1);
+  const blank = await enable(1);
   await nodes[2]!.stop({ drainMs: 0 });
   await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected).toBe(true);
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
   expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*run hypersync wipe/);
+  // The new key file of n2 is complete only once that node has left the epoch in which it also needed n3.
+  await expect.poll(() => nodes[1]!.epoch.members).toHaveLength(2);
+  await blank.maintain();
   await json('personal-data put carol billing address Dock-1');
   expect((await run('personal-data erase carol --yes')).out).toContain('Former members were not asked: "n3"');
   await json('members remove n1');
