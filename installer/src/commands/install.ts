@@ -82,7 +82,7 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
     const planned = await makePlan(context, origin);
     const made = withRequest(planned.plan, wanted);
     const differences = plannedDifferences(context, origin, planned);
-    const { pending, ...fields } = { ...made, changed: differences.length > 0 };
+    const fields = { ...made, changed: differences.length > 0 };
     // The text of the plan shows the withdrawals itself.
     const shown = context.report.form === 'text' ? made.withdrawn.map(describeWithdrawal) : [];
     const { refusal, warnings: ofNodes } = await checkNodes(context, targetOf(origin, made));
@@ -99,7 +99,7 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
       ...made.withdrawn.map(describeWithdrawal),
       ...choiceLines(context, made, 'would'),
       ...differenceLines(context, differences, 'would'),
-      pending || fields.changed
+      fields.pending || fields.changed
         ? `Nothing was changed. To make these changes, run: ${command}`
         : 'Nothing to do: this release is already installed.',
     ];

@@ -34,7 +34,10 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
     : `Nothing is installed in ${root}.`;
   const rest =
     kept.length === 0 ? [] : ['Kept, because the installer did not create them:', ...kept.map((path) => `  ${path}`)];
-  report.result({ schemaVersion: 1, kind: 'uninstall', root, changed, bytes, kept }, [head, ...rest].join('\n'));
+  report.result(
+    { schemaVersion: 1, kind: 'uninstall', root, changed, removed, bytes, kept },
+    [head, ...rest].join('\n'),
+  );
   return 0;
 }
 

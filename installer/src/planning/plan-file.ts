@@ -15,7 +15,7 @@ export function withRequest(plan: Plan, { release }: Wanted = {}): Plan & { read
 }
 
 /** Writes a plan to a file, together with the root for which the plan was made. */
-export function savePlan(context: Context, path: string, plan: Omit<Plan, 'pending'>): void {
+export function savePlan(context: Context, path: string, plan: Plan): void {
   const saved = { ...plan, root: context.settings.root };
   writeOutput(context, path, toUtf8(`${JSON.stringify(saved, null, 2)}\n`));
 }
@@ -76,7 +76,7 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
   keys.delete('releaseNamed');
-  // These follow from the other fields and from the routine records. Saved plans of release 0.5.0 have `pending`.
+  // These follow from the other fields and from the routine records.
   keys.delete('changed');
   keys.delete('pending');
   // Plans saved by earlier releases lack these fields.

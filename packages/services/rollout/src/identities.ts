@@ -87,7 +87,7 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
     });
   }
   const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
-  return { byPod, license, version: sha256(JSON.stringify([files, encoded])), generated, access };
+  return { byPod, license, version: sha256(JSON.stringify(files) + (encoded ?? '')), generated, access };
 }
 
 /** Revokes and deletes the generated keys of these pods. */
