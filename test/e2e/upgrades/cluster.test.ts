@@ -204,23 +204,19 @@ describe('three Raft members under load', () => {
     const { hosts } = cluster;
     showLogsOnFailure(hosts);
     const logged = hosts.map(({ nodeLog }) => nodeLog.length);
-    const [{ release }, saved] = [(await hosts[0]!.install('status')).json, savedLicenses(hosts)];
+    const declined = () =>
+      hosts.map(({ folder }) => JSON.parse(readFileSync(`${folder}/root/choice.json`, 'utf8')).declined);
+    const earlier = [savedLicenses(hosts), declined()];
+    const { release } = (await hosts[0]!.hypersync('upgrade', 'status')).json.members[0];
     const basic = await vendor.license('Basic');
     const changing = hosts[0]!.hypersync('upgrade', '--tier', 'Basic', '--license', basic, '--yes', '--soak', '600');
     const soaks = (host: Host, index: number) => host.nodeLog.includes('step soaking', logged[index]);
     await (await vi.waitUntil(() => hosts.find(soaks), WITHIN_AN_UPGRADE)).killNode();
-    expect(await changing).toMatchObject({
-      code: 82,
-      json: {
-        changed: false,
-        upgrade: { state: 'rolled-back', tier: 'basic' },
-        members: hosts.map(() => ({ release, tier: 'advanced' })),
-      },
-    });
+    expect(await changing).toMatchObject({ code: 82, json: { changed: false } });
+    const members = hosts.map(() => ({ release, tier: 'advanced' }));
+    await untilUpgrade(hosts[0]!, { state: 'rolled-back', tier: 'basic' }, members);
     for (const host of hosts) await vi.waitUntil(() => host.updaterLog.endsWith('has ended.\n'), SOON);
-    expect(savedLicenses(hosts)).toEqual(saved);
-    for (const { folder } of hosts)
-      expect(JSON.parse(readFileSync(`${folder}/root/choice.json`, 'utf8')).declined).not.toContain(release);
+    expect([savedLicenses(hosts), declined()]).toEqual(earlier);
   });
 
   it('all save a license that one of them is given', async () => {
