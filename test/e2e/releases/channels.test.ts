@@ -80,7 +80,7 @@ test('a rollout is started, paused, widened and aborted with the online keys alo
   for (const id of ['root-1', 'root-2', 'root-3', 'targets-1', 'targets-2']) rmSync(join(keys, `${id}.pem`));
   await world.release('raft', '1.1.0', '--channel', 'beta', '--name', 'next');
 
-  expect(await world.errorOf('channel', 'set', 'stable', 'next', '--customer', 'globex')).toContain('No license');
+  expect(await world.errorOf('channel', 'set', 'stable', 'next', '--customer', 'Globx')).toContain('No license');
   await world.run('channel', 'set', 'stable', 'next', '--customer', 'Globex');
   expect([await first.upgrade(), await other.upgrade()]).toEqual([2, 1]);
   const served = readTree(tree, (path) => path.startsWith('.publish'));

@@ -5,7 +5,15 @@ import { checkHistory } from '../../chaos/check-history.ts';
 import { BUSY, Load, SPARING } from '../../chaos/load.ts';
 import { Vendor } from '../harness/vendor.ts';
 import { IS_LONG } from '../../strict.ts';
-import { allRun, enablePolicy, showLogsOnFailure, SOON, untilHealthy, untilUpgrade } from './checks.ts';
+import {
+  allRun,
+  enablePolicy,
+  showLogsOnFailure,
+  SOON,
+  untilHealthy,
+  untilUpdatersRest,
+  untilUpgrade,
+} from './checks.ts';
 import { buildFragileRuntime } from './fragile-release.ts';
 import { clientOf, startHosts, type Host } from './hosts.ts';
 
@@ -215,7 +223,7 @@ describe('three Raft members under load', () => {
     expect(await changing).toMatchObject({ code: 82, json: { changed: false } });
     const members = hosts.map(() => ({ release, tier: 'advanced' }));
     await untilUpgrade(hosts[0]!, { state: 'rolled-back', tier: 'basic' }, members);
-    for (const host of hosts) await vi.waitUntil(() => host.updaterLog.endsWith('has ended.\n'), SOON);
+    await untilUpdatersRest(hosts);
     expect([savedLicenses(hosts), declined()]).toEqual(earlier);
   });
 
