@@ -74,5 +74,5 @@ function noteRemaining(workspace: Workspace, license: IssuedLicense, all: readon
     .map(({ terms }) => terms.serial);
   if (others.length > 0) note(`${cleanName(license.name)} still has ${others.join(', ')}`);
   if (license.replacedBy !== null)
-    note(`whoever holds this token may already have fetched its successor ${license.replacedBy.serial}`);
+    note(`anyone with this token may already have fetched its successor ${license.replacedBy.serial}`);
 }

@@ -22,7 +22,7 @@ const RETENTION_MS = 366 * DAY;
 
 /**
  * Lists the replacements to publish. A license that is revoked, or whose key is, neither gets a successor nor is one:
- * whoever has stolen the key and the ledger can compute its token. A replacement leads past such a license to the next.
+ * an attacker with the key and the ledger can compute its token. A replacement leads past such a license to the next.
  * @param records Oldest first.
  */
 export function replacementsIn(
