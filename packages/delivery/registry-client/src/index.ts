@@ -9,6 +9,7 @@ export type { DownloadProgress } from './download.ts';
 export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
 export { parseSecret, readSecretFile, secretOf, type Secret } from './http/secret.ts';
 export { readCredentialFile } from './http/credentials.ts';
+export { runCredentialCommand } from './credential-command.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
 export { latestVersion } from './publish-package.ts';
 export { isWebhookUrl, postWebhook } from './webhook.ts';

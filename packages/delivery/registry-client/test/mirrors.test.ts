@@ -93,7 +93,23 @@ test.each([
   expect(await read(server.address)).toEqual(TARBALL);
 });
 
+/** The block that learn.microsoft.com/azure/devops/artifacts/npm/npmrc tells users to copy. */
+const azureBlock = (password: string): string =>
+  [
+    '; begin auth token',
+    ...['//pkgs.azure.test/acme/_packaging/pro/npm/registry/', '//pkgs.azure.test/acme/_packaging/pro/npm/'].flatMap(
+      (path) => [
+        `${path}:username=acme`,
+        `${path}:_password=${password}`,
+        `${path}:email=npm requires email to be set but doesn't use the value`,
+      ],
+    ),
+    '; end auth token',
+  ].join('\r\n');
+
 test.each([
+  [azureBlock(base64('pat')), `Basic ${base64('acme:pat')}`],
+  [`@hypersync:registry=https://a.test/npm/\nalways-auth=true\n//a.test/npm/:_authToken=abc`, 'Bearer abc'],
   ['ops:secret', `Basic ${base64('ops:secret')}`],
   ['\uFEFF\r\nops@corp.test:zwei Wörter:3\r\n', `Basic ${base64('ops@corp.test:zwei Wörter:3')}`],
   [base64('ops:secret'), `Basic ${base64('ops:secret')}`],
@@ -126,8 +142,16 @@ test('a login that looks like a token of Verdaccio works for reading and publish
   expect(await publishPackage(request)).toBe('published');
 });
 
-test('a whole .npmrc file is refused, and is not quoted', async () => {
-  const error = await errorOf(readCredentialFile(fileWith('registry=https://a.test\n//b.test/:_authToken=Marzipan')));
-  expect(error.code).toBe('HS-1404');
+test.each([
+  ['names more than one registry', 'registry=https://a.test\n//b.test/:_authToken=Marzipan'],
+  ['has more than one _authToken', '//a.test/x/:_authToken=Marzipan\n//a.test/y/:_authToken=Nougat'],
+  ['only the lines for this registry', 'save-exact=true\n_authToken=Marzipan'],
+  ['not encoded in base64', azureBlock('[Marzipan]')],
+  ['without a username', '//a.test/:_password=Marzipan'],
+  ['has no token or password', '//a.test/:username=Marzipan'],
+  ['names a variable', '//a.test/:_authToken=${Marzipan}'],
+])('an .npmrc file is refused with the words "%s", and is not quoted', async (problem, content) => {
+  const error = await errorOf(readCredentialFile(fileWith(content)));
+  expect(error).toMatchObject({ code: 'HS-1404', message: expect.stringContaining(problem) });
   expect(JSON.stringify(error)).not.toContain('Marzipan');
 });

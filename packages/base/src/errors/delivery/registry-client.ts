@@ -162,6 +162,13 @@ export const REGISTRY_CLIENT_ERRORS = {
     exit: 78,
     http: 500,
   },
+  'HS-1422': {
+    title: 'Token command failed',
+    cause: 'The command that should print the token for a registry failed, took too long, or printed no token.',
+    hint: 'Run the token command by hand as the same user. It must print only the token, and ask no questions.',
+    exit: 78,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -187,4 +194,5 @@ export const REGISTRY_CLIENT_CODES = {
   requestIntercepted: 'HS-1419',
   invalidProxy: 'HS-1420',
   invalidCertificateFile: 'HS-1421',
+  tokenCommandFailed: 'HS-1422',
 } as const satisfies Record<string, keyof typeof REGISTRY_CLIENT_ERRORS>;

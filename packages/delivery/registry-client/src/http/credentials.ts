@@ -1,29 +1,30 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { HyperSyncError, LIMITS } from '@hypersync/base';
+import { credentialInNpmrc, decodeBase64 } from './npmrc.ts';
 import { parseSecret, readSecretText, secretOf, type Secret } from './secret.ts';
 
-/** An `_auth` or `_authToken` line of an .npmrc file, with or without the registry's prefix. */
-const NPMRC_LINE = /^(?:\/\/\S+:)?_auth(Token)?\s*=\s*(["']?)([\x21-\x7e]+)\2$/;
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+/** A credential that states its kind, as an .npmrc file does. */
+const NPMRC_LINE = /^_auth(Token)?=(.+)$/;
 /** Artifactory's reference tokens are bearer tokens, although they are base64 of text that contains colons. */
 const REFERENCE_TOKEN = 'reftkn:';
 /** Verdaccio's tokens are base64 of an initialization vector and a ciphertext. A login can look the same. */
 const VERDACCIO_TOKEN = /^[0-9a-f]{32}(?::[0-9a-f]+)+$/;
 
 /**
- * Reads the credential for a registry: a token, `user:password`, or an `_auth` or `_authToken` line of an .npmrc file.
+ * Reads the credential for a registry: a token, `user:password`, or that registry's lines of an .npmrc file.
  * @throws HS-1404 if the file is unreadable or contains none of these.
  */
 export async function readCredentialFile(path: string): Promise<Secret> {
-  const text = readSecretText(path);
+  return parseCredential(readSecretText(path, LIMITS.keyFileBytes), path);
+}
+
+/** Parses the text of a credential file. `source` names it in errors. */
+export function parseCredential(text: string, source: string): Secret {
   const lines = text.split('\n').flatMap((line) => line.trim() || []);
+  const stated = credentialInNpmrc(lines, source);
+  if (stated !== null) return secretOf(stated);
   const [first = ''] = lines;
-  // A whole .npmrc file may hold the tokens of other registries, which must not be sent to this one.
-  if (lines.length > 1 && lines.some((line) => NPMRC_LINE.test(line))) {
-    const message = `${path} looks like an .npmrc file, but must contain only the line for this registry.`;
-    throw new HyperSyncError(codes.invalidSecretFile, message, { details: { path } });
-  }
   // Unlike a token, a password may contain spaces and any letter.
-  return NPMRC_LINE.test(first) || /^[^\s"':]+:/.test(first) ? secretOf(first) : parseSecret(text, path);
+  return /^[^\s"':{]+:/.test(first) ? secretOf(first) : parseSecret(text, source);
 }
 
 /**
@@ -34,7 +35,7 @@ export async function readCredentialFile(path: string): Promise<Secret> {
 export function authorizationOf(credential: Secret): string {
   const text = credential.reveal();
   const line = NPMRC_LINE.exec(text);
-  if (line !== null) return `${line[1] === undefined ? 'Basic' : 'Bearer'} ${line[3]}`;
+  if (line !== null) return `${line[1] === undefined ? 'Basic' : 'Bearer'} ${line[2]}`;
   if (text.includes(':')) return `Basic ${Buffer.from(text).toString('base64')}`;
   return `${isEncodedLogin(text) ? 'Basic' : 'Bearer'} ${text}`;
 }
@@ -52,18 +53,13 @@ export async function withLoginFallback<T>(
   } catch (error) {
     const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
     const text = credential?.reveal() ?? '';
-    if ((status !== 401 && status !== 403) || !VERDACCIO_TOKEN.test(decoded(text))) throw error;
+    if ((status !== 401 && status !== 403) || !VERDACCIO_TOKEN.test(decodeBase64(text))) throw error;
     return send(secretOf(`_auth=${text}`));
   }
 }
 
 function isEncodedLogin(text: string): boolean {
-  const plain = decoded(text);
+  const plain = decodeBase64(text);
   const isToken = plain.startsWith(REFERENCE_TOKEN) || VERDACCIO_TOKEN.test(plain);
   return /^[^:\p{C}\uFFFD]+:[^\p{C}\uFFFD]*$/u.test(plain) && !isToken;
-}
-
-/** Decodes base64. Returns an empty string for any other text. */
-function decoded(text: string): string {
-  return BASE64.test(text) ? Buffer.from(text, 'base64').toString('utf8') : '';
 }

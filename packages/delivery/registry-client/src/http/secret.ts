@@ -25,9 +25,9 @@ export async function readSecretFile(path: string): Promise<Secret> {
 }
 
 /** Reads a file that contains a credential, and reports any failure as HS-1404. */
-export function readSecretText(path: string): string {
+export function readSecretText(path: string, maxBytes: number = LIMITS.licenseBytes): string {
   try {
-    return readUserText(path, LIMITS.licenseBytes);
+    return readUserText(path, maxBytes);
   } catch (thrown) {
     throw new HyperSyncError(codes.invalidSecretFile, (thrown as Error).message, { details: { path } });
   }
