@@ -23,7 +23,7 @@ hypersync-updater@NODE, unless that unit is masked.
   --release R       install this release, by name or number, and stay on it (default: unchanged)
   --channel C       follow this channel (default: unchanged, at first stable); with --release, install that release
                     now and follow the channel afterwards
-  --yes             do not ask before removing or downgrading plugins, for example after a version is yanked
+  --yes             do not ask before removing or downgrading plugins, for example after a version is recalled
   --allow-downtime  on a host: upgrade even if the cluster stops serving until every member is upgraded, and do not
                     wait for the restarted nodes to become ready
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
@@ -39,7 +39,7 @@ hypersync-updater@NODE, unless that unit is masked.
   --dry-run         show the plan and exit
 
 Exit codes are those of hyper-install: 0 done or nothing to do, 2 this host stopped at a required step, 64 usage,
-69 registry unavailable, 73 no space, 75 locked, 77 not entitled, 78 configuration, 80 trust failure, 81 yanked.
+69 registry unavailable, 73 no space, 75 locked, 77 not entitled, 78 configuration, 80 trust failure, 81 recalled.
 
   deploy.sh --tier PRO --license /etc/hypersync/license.jwt --dry-run
 TEXT

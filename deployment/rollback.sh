@@ -25,7 +25,7 @@ an older configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
   --dry-run         list the generations and exit
 
 Exit codes are those of hyper-install: 0 done, 64 usage, 75 locked, 77 the nodes need a license,
-78 no such generation, 80 trust failure, 81 yanked.
+78 no such generation, 80 trust failure, 81 recalled.
 TEXT
 }
 

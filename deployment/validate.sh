@@ -23,7 +23,7 @@ that systemd runs on this host is ready.
   --dry-run         only verify signatures and digests
 
 Exit codes are those of hyper-install: 0 valid, 69 a node is not ready, 78 nothing installed,
-80 trust failure, 81 yanked, 83 no quorum in the self-test.
+80 trust failure, 81 recalled, 83 no quorum in the self-test.
 TEXT
 }
 

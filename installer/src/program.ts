@@ -243,5 +243,5 @@ Examples:
 Settings can also come from the environment (--root is HYPERSYNC_ROOT) or the YAML file (root:).
 Exit codes: 0 success, 2 changes pending, 64 invalid usage, 65 invalid data, 69 registry unreachable,
 73 cannot write, 75 locked, 77 no valid license, 78 invalid configuration, 80 verification failed,
-81 version yanked, 83 self-test failed, 130 interrupted.
+81 version recalled, 83 self-test failed, 130 interrupted.
 `;

@@ -251,7 +251,7 @@ describe('a second run', () => {
     vendor.publish();
     const run = await host.json('upgrade');
     expect(run).toMatchObject({ code: 0, json: { changed: true, generation: 2 } });
-    expect(run.stderr).toContain('was withdrawn (level warn): slow');
+    expect(run.stderr).toContain('was recalled (level warn): slow');
   });
 });
 

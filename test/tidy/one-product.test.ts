@@ -19,3 +19,19 @@ it('no page mentions a release before 0.5.0 or a feature version below 5', () =>
   });
   expect(mentions).toEqual([]);
 });
+
+/** Fields such as `$.yanked` keep their stored names, and consent and stake are withdrawn. */
+const OTHER_WORD_FOR_RECALL =
+  /(?<![.`"])\byank|\bwithdr[ae]w\w*\W+(\w+\W+){0,3}(version|release|plugin|package)|(version|release|plugin|package)s? (\S+ ){0,3}withdr[ae]w/i;
+
+it('pages, help and errors have one word for a recall', () => {
+  // The pages of commands and errors are generated from the programs' help and from the error tables.
+  const isRead = (path: string): boolean => /\.(md|sh)$/.test(path) && !HISTORY.test(path);
+  const lines = filesBelow('.', isRead).flatMap((path) =>
+    read(path)
+      .split('\n')
+      .filter((line) => OTHER_WORD_FOR_RECALL.test(line))
+      .map((line) => `${path}: ${line}`),
+  );
+  expect(lines).toEqual([]);
+});

@@ -110,7 +110,7 @@ function summaryLine(row: Row, width: number, host: { installed: number | null; 
 
 function detailLines({ packages = [], notes = null }: Row): readonly string[] {
   const lines = packages.map(
-    ({ name, version, withdrawn }) => `  ${name} ${version}${withdrawn === null ? '' : ` (withdrawn: ${withdrawn})`}`,
+    ({ name, version, withdrawn }) => `  ${name} ${version}${withdrawn === null ? '' : ` (recalled: ${withdrawn})`}`,
   );
   return notes === null ? lines : [...lines, 'Release notes:', notesText(notes)];
 }

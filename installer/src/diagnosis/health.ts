@@ -37,7 +37,7 @@ export async function installationFindings(
     await signatureFinding(context),
     ...(health === 'healthy' ? [] : [warning('self-test', untested, `To test it, run: ${repairCommand(context)}`)]),
     ...withdrawnIn(lock, revocations).map(({ package: name, version, level, reason }) =>
-      warning('withdrawn', `${name} ${version} was withdrawn (${level}): ${reason}`, nextUpgrade(context)),
+      warning('withdrawn', `${name} ${version} was recalled (${level}): ${reason}`, nextUpgrade(context)),
     ),
     ...launcherFindings(context),
   ];

@@ -8,7 +8,7 @@ const MARKS = { add: '+', upgrade: '~', downgrade: '~', replace: '~', repair: '!
 
 /** What a change to each signed metadata file means for the operator. */
 const RECORDS: readonly (readonly [RegExp, string])[] = [
-  [/revocations/, 'the list of withdrawn versions'],
+  [/revocations/, 'the list of recalled versions'],
   [/license-keys/, 'the license keys and revoked licenses'],
   [/policy|trusted_root/, 'the keys that may sign packages'],
   [/root\.json$/, 'the vendor’s root of trust'],

@@ -55,11 +55,11 @@ export function withoutLeftOut(manifest: TierManifest, withdrawn: readonly Withd
   return { ...manifest, plugins: manifest.plugins.filter(({ mechanism }) => !omitted.has(mechanism.id)) };
 }
 
-/** Tells the operator why a version was withdrawn, and what replaces it. */
+/** Tells the operator why a version was recalled, and what replaces it. */
 export function describeWithdrawal(withdrawal: Withdrawal): string {
   const { name, version, level, reason, replacement, installed, leftOut } = withdrawal;
   return [
-    `${installed ? 'The installed ' : ''}${name} ${version} was withdrawn (level ${level}): ${reason.replace(/\.$/, '')}.`,
+    `${installed ? 'The installed ' : ''}${name} ${version} was recalled (level ${level}): ${reason.replace(/\.$/, '')}.`,
     ...(replacement === null ? [] : [`Use ${replacement} instead.`]),
     ...(leftOut ? ['It is left out of this installation.'] : []),
   ].join(' ');

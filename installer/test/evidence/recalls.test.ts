@@ -27,10 +27,8 @@ it.each(['hidden', 'warn', 'block', 'quarantine'] as const)(
     await vendor.addPlugin('gossip', '1.0.1');
     withdraw('mechanism-gossip', level);
     const { stdout } = await host.run('plan');
-    expect(stdout).toContain(
-      `The installed @hypersync/mechanism-gossip 1.0.0 was withdrawn (level ${level}): it loses`,
-    );
-    expect(stdout).toContain('update the list of withdrawn versions');
+    expect(stdout).toContain(`The installed @hypersync/mechanism-gossip 1.0.0 was recalled (level ${level}): it loses`);
+    expect(stdout).toContain('update the list of recalled versions');
     expect(stdout).not.toContain('.json');
     checkOutput((await host.json('plan')).json);
   },

@@ -75,7 +75,7 @@ test('a rollout is started, paused, widened and aborted with the online keys alo
     await world.installed(initech),
   ];
   // The published list of recalls has its fields in another order than the stored state.
-  await world.run('yank', 'paxos@1.0.0', '--level', 'hidden', '--reason', 'slow');
+  await world.run('recall', 'paxos@1.0.0', '--level', 'hidden', '--reason', 'slow');
   const { keys, tree } = world.vendor.workspace.paths;
   for (const id of ['root-1', 'root-2', 'root-3', 'targets-1', 'targets-2']) rmSync(join(keys, `${id}.pem`));
   await world.release('raft', '1.1.0', '--channel', 'beta', '--name', 'next');
@@ -117,7 +117,7 @@ test('a recall during a paused rollout reaches the hosts that have the release',
   await world.run('channel', 'set', 'stable', '2', '--customer', 'Globex');
   await early.upgrade();
   await world.run('channel', 'pause', 'stable');
-  await world.run('yank', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
+  await world.run('recall', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
   expect([await early.upgrade(), await early.versionOf(RAFT), await early.versionOf(GOSSIP)]).toEqual([
     3,
     '1.0.0',
@@ -127,7 +127,7 @@ test('a recall during a paused rollout reaches the hosts that have the release',
   expect(await world.errorOf('channel', 'set', 'stable', '2')).toContain(
     'A recall has replaced release 2 by release 3',
   );
-  expect(await world.errorOf('channel', 'set', 'beta', '2')).toContain('which is yanked');
+  expect(await world.errorOf('channel', 'set', 'beta', '2')).toContain('which is recalled');
 });
 
 test('the replacement of a recalled release explains itself, and undoing the recall does not bring back a declined one', async () => {
@@ -137,11 +137,11 @@ test('the replacement of a recalled release explains itself, and undoing the rec
   await world.release('raft', '1.1.0', '--name', 'next', '--notes', world.file('notes.md', 'Faster.'));
   await host.upgrade();
   await host.ok('rollback');
-  await world.run('yank', 'gossip@1.1.0', '--level', 'warn', '--reason', 'noisy');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'warn', '--reason', 'noisy');
   expect((await host.ok('plan')).notes).toBe(
     `This release replaces release 2 (next). It has ${GOSSIP} 1.0.0 instead of 1.1.0.\n\nFaster.`,
   );
-  await world.run('yank', 'gossip@1.1.0', '--level', 'none');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'none');
   expect(await host.ok('plan')).toMatchObject({
     release: 1,
     warnings: [expect.stringContaining('release 4, or release 2')],

@@ -74,7 +74,7 @@ test('a rollback holds back neither the fix of a recalled version, nor anything 
   await host.ok('rollback');
   await world.release('gossip', '1.0.1', 'gossip@1.0.1');
   expect(await host.upgrade()).toBe(3);
-  await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
+  await world.run('recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
   await host.upgrade();
   expect(await host.versionOf(GOSSIP)).toBe('1.0.1');
 });

@@ -60,6 +60,6 @@ test("a change of tier keeps the release, and other customers' news is no change
   await expectNoChange(2, 3);
   await world.release('raft', '1.1.0');
   await expectNoChange(3, 4);
-  await world.run('yank', 'raft@1.0.0', '--reason', 'It loses writes.', '--level', 'warn');
+  await world.run('recall', 'raft@1.0.0', '--reason', 'It loses writes.', '--level', 'warn');
   await expectNoChange(3, 4);
 });

@@ -91,7 +91,7 @@ test('a failed or recalled step blocks what follows until a hotfix corrects it',
     release: 1,
     warnings: [expect.stringMatching(/required step: release 3 failed/)],
   });
-  await world.run('yank', 'gossip@1.3.0', '--level', 'block', '--reason', 'does not start');
+  await world.run('recall', 'gossip@1.3.0', '--level', 'block', '--reason', 'does not start');
   expect(await host.upgrade('--channel', 'stable')).toBe(1);
   await world.release('gossip', '1.3.1', 'gossip@1.3.1', '--from', 'r3');
   expect(await host.json('upgrade', '--yes')).toMatchObject({ code: 2, json: { release: 5 } });
@@ -167,7 +167,7 @@ test('a host that declines a release gets recalls, and the release that corrects
   await world.release('gossip', '1.1.0');
   await host.upgrade();
   await host.ok('rollback');
-  await world.run('yank', 'raft@1.0.0', '--level', 'quarantine', '--reason', 'loses writes');
+  await world.run('recall', 'raft@1.0.0', '--level', 'quarantine', '--reason', 'loses writes');
   await host.ok(...printedCommand((await host.run('plan')).stdout, 'changes, run:'));
   expect([await host.versionOf(GOSSIP), await host.versionOf(RAFT)]).toEqual(['1.0.0', undefined]);
 
@@ -216,7 +216,7 @@ test('a host waits before a required step with a recalled package, also if it na
   const host = await world.installed();
   await world.release('gossip', '2.0.0', '--required');
   await world.release('gossip', '3.0.0');
-  await world.run('yank', 'gossip@2.0.0', '--level', 'block', '--reason', 'loses writes');
+  await world.run('recall', 'gossip@2.0.0', '--level', 'block', '--reason', 'loses writes');
   expect(await host.upgrade()).toBe(1);
   const refusal = { code: 78, stderr: expect.stringContaining('waits until the vendor corrects a required step') };
   expect(await host.run('upgrade', '--release', '3', '--yes')).toMatchObject(refusal);

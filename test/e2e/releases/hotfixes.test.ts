@@ -27,17 +27,17 @@ test('a hotfix and its recall stay within an older release line', async () => {
     'gossip@2.0.1 raft@2.0.0',
   ]);
 
-  const { warnings } = await world.run('yank', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '2.0.0');
+  const { warnings } = await world.run('recall', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '2.0.0');
   expect(warnings).toEqual([
-    expect.stringContaining('The channel lts keeps the yanked raft@1.0.0'),
+    expect.stringContaining('The channel lts keeps the recalled raft@1.0.0'),
     expect.stringContaining('lts does not get raft@2.0.0'),
   ]);
   await world.run('channel', 'set', 'stable', '1', '--drop-fixes');
-  await world.run('yank', 'gossip@1.1.1', '--level', 'block', '--reason', 'loses writes');
+  await world.run('recall', 'gossip@1.1.1', '--level', 'block', '--reason', 'loses writes');
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.0');
-  expect(await world.errorOf('publish', 'gossip@1.1.1', '--channel', 'lts')).toContain('is yanked');
-  expect(await world.errorOf('publish', 'gossip@1.1.1')).toMatch(/HS-1791.*is yanked/);
-  await world.run('yank', 'gossip@1.1.1', '--level', 'none');
+  expect(await world.errorOf('publish', 'gossip@1.1.1', '--channel', 'lts')).toContain('is recalled');
+  expect(await world.errorOf('publish', 'gossip@1.1.1')).toMatch(/HS-1791.*is recalled/);
+  await world.run('recall', 'gossip@1.1.1', '--level', 'none');
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.1');
 });
 
@@ -131,12 +131,12 @@ test('a required release follows recalls and hotfixes, and cannot be retired', a
   await world.release('raft', '2.0.0', '--required');
   await world.release('raft', '3.0.0');
   expect(await world.errorOf('release', 'retire', '2')).toContain('Hosts must pass through');
-  await world.run('yank', 'gossip@1.1.0', '--level', 'block', '--reason', 'loses writes');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'block', '--reason', 'loses writes');
   expect([await steps(), await changesIn(world, 5)]).toEqual([[{ release: 2, install: 5 }], 'raft@2.0.0']);
 
   // With raft 1.0.0, the step would no longer prepare hosts for raft 3.0.0.
-  const { warnings } = await world.run('yank', 'raft@2.0.0', '--level', 'block', '--reason', 'loses writes');
-  expect(warnings).toEqual([expect.stringMatching(/required release 5 keeps the yanked raft@2.0.0.* --from 5/)]);
+  const { warnings } = await world.run('recall', 'raft@2.0.0', '--level', 'block', '--reason', 'loses writes');
+  expect(warnings).toEqual([expect.stringMatching(/required release 5 keeps the recalled raft@2.0.0.* --from 5/)]);
   await world.release('raft', '2.0.1', 'raft', '--from', '5');
   world.vendor.clock.set(world.vendor.clock.now() + 100 * 86_400_000);
   await world.run('publish', '--renew');
@@ -157,7 +157,7 @@ test('a hotfix prints the command that corrects a required release, and correcti
   expect(await changesIn(world, step.release)).toBe('crdt@1.0.1 gossip@1.0.1 raft@2.0.1');
   expect((await host.run('releases')).stdout).toMatch(/ 7 .* required, installed/);
 
-  const recall = ['yank', 'crdt@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.0.1'];
+  const recall = ['recall', 'crdt@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.0.1'];
   await runSuggested(world, (await world.run(...recall)).text);
   expect(await changesIn(world, 'stable')).toContain('crdt@1.0.1');
   world.vendor.clock.set(world.vendor.clock.now() + 1000);

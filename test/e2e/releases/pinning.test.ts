@@ -67,7 +67,7 @@ test('recalls, revocations and key rotations reach a pinned host', async () => {
   const verified = JSON.stringify(await host.ok('verify'));
   expect([verified.includes('plugins-2'), verified.includes('"plugins-1"')]).toEqual([true, false]);
 
-  await world.run('yank', 'gossip@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
   expect(await host.ok('upgrade')).toMatchObject({ release: 2, withdrawn: [{ name: GOSSIP, leftOut: true }] });
   expect([await host.versionOf(GOSSIP), await host.versionOf(RAFT)]).toEqual([undefined, '1.0.0']);
 
@@ -143,7 +143,7 @@ test('a retired release stays on its hosts, and cannot be installed', async () =
   });
 
   await world.run('keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
-  await world.run('yank', 'gossip@1.1.0', '--level', 'warn', '--reason', 'slow');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'warn', '--reason', 'slow');
   expect(await host.ok('upgrade')).toMatchObject({ release: 2, withdrawn: [{ level: 'warn' }] });
   expect((await host.ok('plan')).warnings).toContainEqual(
     expect.stringContaining('plugins-1, which the vendor has revoked'),

@@ -32,9 +32,9 @@ test('the catalog entry of a version applies only while that version is released
   expect(await ledgerIn(world, 'core')).toEqual(['1.1.0', { burst: 8 }]);
   expect([await world.download(LEDGER, '1.0.0'), await world.download(LEDGER, '1.1.0')]).toEqual([401, 200]);
 
-  const recall = await world.run('yank', 'ledger@1.1.0', '--level', 'block', '--reason', 'loses writes');
+  const recall = await world.run('recall', 'ledger@1.1.0', '--level', 'block', '--reason', 'loses writes');
   expect(recall.text).toContain(`${LEDGER} 1.1.0 leaves the tier`);
-  expect(recall.text).toContain(`${LEDGER}@1.1.0 is yanked at the level block: "loses writes"`);
+  expect(recall.text).toContain(`${LEDGER}@1.1.0 is recalled at the level block: "loses writes"`);
   await expectUnchanged();
 });
 
@@ -97,7 +97,7 @@ test('only publish applies the vendor’s own tiers, and its plan shows them', a
     mapping.tiers[0].maxNodes = 4;
   });
   const host = await world.installed();
-  await world.run('yank', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow');
+  await world.run('recall', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow');
   expect(await host.upgrade()).toBe(2);
 
   expect((await world.run('status')).tiers[0].packages).toBe(6);
@@ -109,7 +109,7 @@ test('only publish applies the vendor’s own tiers, and its plan shows them', a
   expect(await host.versionOf(GOSSIP)).toBeUndefined();
 
   // The older version was free, but the recall must not make the mechanism free again.
-  await world.run('yank', 'gossip@1.1.0', '--level', 'hidden', '--reason', 'slow');
+  await world.run('recall', 'gossip@1.1.0', '--level', 'hidden', '--reason', 'slow');
   expect(await host.upgrade()).toBe(4);
   expect(await host.versionOf(GOSSIP)).toBeUndefined();
   await world.run('release', 'retire', '--before', '4');
@@ -122,11 +122,11 @@ test('an invalid manifests/ blocks a publication, but no recall or renewal', asy
   await world.editTiers((mapping) => (mapping.tiers = 'unfinished'));
   expect(await world.errorOf('publish')).toContain('tier-mapping.json');
   await world.run('publish', '--renew');
-  const { tiers } = await world.run('yank', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
+  const { tiers } = await world.run('recall', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'loses writes');
   expect(tiers.at(-1).packages).toContainEqual({ package: RAFT, from: '1.1.0', to: '1.0.0', withdrawn: false });
-  expect(await world.errorOf('yank', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.1.0')).toContain(
-    'cannot be the replacement',
-  );
+  expect(
+    await world.errorOf('recall', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.1.0'),
+  ).toContain('cannot be the replacement');
 });
 
 test('status names the licenses whose key is revoked', async () => {

@@ -31,7 +31,7 @@ test('dropping the replacement of a recalled version needs consent, once for eac
   await world.release('gossip', '2.0.0', '--channel', 'beta', '--name', 'next');
   await world.release('raft', '1.0.1');
   await world.release('raft', '1.0.2');
-  await world.run('yank', 'raft@1.0.1', '--level', 'block', '--reason', 'loses writes');
+  await world.run('recall', 'raft@1.0.1', '--level', 'block', '--reason', 'loses writes');
   expect(await world.errorOf('channel', 'set', 'stable', '1')).toContain('HS-1793');
   expect(await world.errorOf('publish', 'gossip@2.0.0', '--from', '1', '--channel', 'stable')).toContain('HS-1793');
   await world.run('channel', 'set', 'stable', 'next', '--percent', '5', '--drop-fixes');
@@ -48,7 +48,7 @@ test('dropping the replacement of a recalled version needs consent, once for eac
 
   // The rollout's own version of gossip is higher than this fix, but older.
   await world.release('gossip', '1.0.1', 'gossip');
-  await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
+  await world.run('recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
   expect(await world.errorOf('channel', 'set', 'stable', 'next', '--keep-fixes')).toMatch(
     /HS-1793[^]*may lack its fix/,
   );
@@ -58,9 +58,9 @@ test('the refusal of a release with a yanked version prints the command that kee
   await using world = await World.create();
   await world.release('gossip', '2.0.0');
   await world.release('raft', '1.0.1');
-  await world.run('yank', 'raft@1.0.0', '--level', 'block', '--reason', 'loses writes');
+  await world.run('recall', 'raft@1.0.0', '--level', 'block', '--reason', 'loses writes');
   const refused = await runSigning(world.vendor, 'channel', 'set', 'stable', '1', '--drop-fixes');
-  expect(refused.stderr).toContain('which is yanked');
+  expect(refused.stderr).toContain('which is recalled');
   await runSuggested(world, refused.stderr);
   expect(await changesIn(world, 'stable')).toBe('raft@1.0.1');
 });

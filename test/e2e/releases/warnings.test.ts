@@ -13,7 +13,7 @@ test('every way in which a host goes back names the recalled version and the req
   await using world = await World.create();
   const [host, failing] = [await world.installed(), await world.installed()];
   await world.release('gossip', '1.1.0', '--required');
-  await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
+  await world.run('recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
   await host.upgrade();
 
   failing.selfTest = () => failed;
@@ -21,7 +21,7 @@ test('every way in which a host goes back names the recalled version and the req
   expect([RECALLED.test(stderr), CROSSED.test(stderr)]).toEqual([true, false]);
 
   const { warnings } = await host.ok('plan', '--release', '1');
-  expect(warnings).toEqual([expect.stringMatching(CROSSED), expect.stringContaining('gossip 1.0.0 was withdrawn')]);
+  expect(warnings).toEqual([expect.stringMatching(CROSSED), expect.stringContaining('gossip 1.0.0 was recalled')]);
 
   const updater = new HostInstallation(await contextOf(host), { nodeFile: '/n.yaml', dataDir: '/n' }, () => 1);
   const unswitched = await updater.describeReturn({ generation: 2, previous: null } as Job);
@@ -50,7 +50,7 @@ test('aborting a rollout or setting a channel back names the recalled version an
   await using world = await World.create();
   await world.release('gossip', '1.1.0', '--channel', 'beta', '--required');
   await world.run('channel', 'set', 'stable', '2', '--percent', '50');
-  await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
+  await world.run('recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
   expect(await world.errorOf('channel', 'abort', 'stable')).toMatch(/HS-1793[^]*recalled 1.0.0[^]*required release 2/);
   const aborted = await world.run('channel', 'abort', 'stable', '--drop-fixes');
   const setBack = await world.run('channel', 'set', 'beta', '1', '--drop-fixes');

@@ -13,7 +13,7 @@ export const EXIT_CODES = {
   77: 'permission denied, or no valid license',
   78: 'invalid configuration',
   80: 'signature or integrity check failed',
-  81: 'version yanked by the vendor',
+  81: 'version recalled by the vendor',
   82: 'failed on some hosts',
   83: 'no quorum, or timed out',
   130: 'interrupted',

@@ -126,7 +126,7 @@ describe.for(['plugins', 'npm'] as const)('bytes that only the stolen %s key has
     const before = readTree(vendor.workspace.paths.tree);
     await expect(rotate(role, `${role}-1`)).rejects.toMatchObject({
       code: 'HS-1711',
-      hint: expect.stringContaining(`yank ${GOSSIP}@1.0.0 --level quarantine`),
+      hint: expect.stringContaining(`recall ${GOSSIP}@1.0.0 --level quarantine`),
     });
     expect(readTree(vendor.workspace.paths.tree)).toEqual(before);
     await yankGossip('quarantine');

@@ -53,7 +53,7 @@ export async function checkSeed(seed: number, steps: number): Promise<void> {
       for (const operator of operators) {
         await operator.upgrade(after);
         // After a recall, the newest generation of most hosts differs only in its metadata.
-        if (args[0] === 'yank' || commands.pick([1, 2, 3, 4, 5, 6]) === 1) await operator.rollBack(after);
+        if (args[0] === 'recall' || commands.pick([1, 2, 3, 4, 5, 6]) === 1) await operator.rollBack(after);
       }
       if (!after.retired.includes(1)) expect(await pinned.upgrade()).toBe(1);
       await checkAccess(world, after, licenses, commands.built);

@@ -36,7 +36,7 @@ export class Commands {
     yield ['publish', '--channel', 'beta'];
     const fix = await this.#build('gossip', '1.0.1');
     yield ['publish', fix, '--channel', 'lts'];
-    yield ['yank', fix, '--reason', 'first recall', '--level', 'warn'];
+    yield ['recall', fix, '--reason', 'first recall', '--level', 'warn'];
     for (let step = 0; step < steps; step++) yield await this.#next(seen());
   }
 
@@ -57,7 +57,7 @@ export class Commands {
       seen.releases.get(number)!['qm-imperium']!.versions[`@hypersync/mechanism-${id}`]!;
     const fixOf = (number: number) => this.#build(id, versionIn(number).replace(/^(\d+\.\d+)\..*/, `$1.${count}`));
     const yank = (version: string, levels: string[]) => [
-      'yank',
+      'recall',
       version,
       '--reason',
       `step ${count}`,

@@ -34,7 +34,7 @@ export class Intent {
   check(step: Step): void {
     const [command, subject = ''] = step.args;
     checkScope(step);
-    if (command === 'yank') this.#checkRecall(step);
+    if (command === 'recall') this.#checkRecall(step);
     else if (command === 'channel' && subject === 'set') checkPromotion(step);
     else if (command === 'publish' && subject.includes('@') && flag(step, '--channel')) checkHotfix(step);
     this.#recordLines(step);
@@ -91,7 +91,7 @@ function checkScope(step: Step): void {
       ...differences(after, from, next[side]!, 'facts'),
     ]);
     expect(
-      changed.filter((key) => command !== 'yank' || key !== packageOf(subject)),
+      changed.filter((key) => command !== 'recall' || key !== packageOf(subject)),
       `${name} does not change`,
     ).toEqual([]);
   }

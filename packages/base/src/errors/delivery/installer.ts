@@ -70,7 +70,7 @@ export const INSTALLER_ERRORS = {
   'HS-1610': {
     title: 'Version is blocked for new installations',
     cause:
-      'The vendor yanked a version in this release. Existing installations may keep it, but it cannot be newly installed.',
+      'The vendor recalled a version in this release. Existing installations may keep it, but it cannot be newly installed.',
     hint: "Wait for the vendor's next release, or use the replacement named in the message.",
     exit: 81,
     http: 410,

@@ -103,7 +103,7 @@ export const REGISTRY_CLIENT_ERRORS = {
   },
   'HS-1414': {
     title: 'Version is quarantined',
-    cause: 'The vendor withdrew this version, and the registry no longer serves it (410).',
+    cause: 'The vendor recalled this version, and the registry no longer serves it (410).',
     hint: 'Run hyper-install upgrade. The current tier manifest lists the replacement.',
     exit: 81,
     http: 410,

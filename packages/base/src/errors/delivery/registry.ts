@@ -32,7 +32,7 @@ export const REGISTRY_ERRORS = {
   },
   'HS-1805': {
     title: 'Version is quarantined',
-    cause: 'The vendor withdrew this version because it is unsafe to run. The response gives the reason.',
+    cause: 'The vendor recalled this version because it is unsafe to run. The response gives the reason.',
     hint: 'Use the replacement named in the response, or the latest version.',
     exit: 81,
     http: 410,

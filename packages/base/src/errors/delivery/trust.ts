@@ -89,7 +89,7 @@ export const TRUST_ERRORS = {
   },
   'HS-1212': {
     title: 'Version is quarantined',
-    cause: 'The vendor withdrew this version as unsafe, so it cannot be installed or loaded.',
+    cause: 'The vendor recalled this version as unsafe, so it cannot be installed or loaded.',
     hint: 'Run hyper-install upgrade to get the replacement, or hyper-install rollback to a generation without this version.',
     exit: 81,
     http: 410,

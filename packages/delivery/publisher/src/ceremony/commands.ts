@@ -5,6 +5,7 @@ import { report } from '../cli/catalog-commands.ts';
 import { readLine } from '../cli/passphrase.ts';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
 import { warnAboutReissues } from '../cli/reissue-warning.ts';
+import { SPELLINGS } from '../cli/spellings.ts';
 import type { Signer } from '../signer.ts';
 import type { Ceremony } from './ceremony-file.ts';
 import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
@@ -13,7 +14,7 @@ import { OFFLINE_ROLES, type OfflineRole } from './deferral.ts';
 const COMMANDS = [
   'publish',
   'promote',
-  'yank',
+  'recall',
   'license revoke',
   'keys rotate',
   'installer publish',
@@ -91,7 +92,8 @@ function addStart(ceremony: Command, add: AddCommand): void {
 }
 
 function checkCommand(command: readonly string[]): void {
-  if (command.length > 0 && !COMMANDS.some((name) => `${command.join(' ')} `.startsWith(`${name} `)))
+  const typed = command.map((word, at) => (at === 0 ? (SPELLINGS.aliases[word] ?? word) : word)).join(' ');
+  if (command.length > 0 && !COMMANDS.some((name) => `${typed} `.startsWith(`${name} `)))
     throw new HyperSyncError(codes.invalidUsage, `A ceremony can run these commands: ${COMMANDS.join(', ')}.`);
   if (command.some((word) => /^(--to-npm|--dry-run)/.test(word)))
     throw new HyperSyncError(codes.invalidUsage, 'A ceremony cannot be combined with --to-npm or --dry-run.');

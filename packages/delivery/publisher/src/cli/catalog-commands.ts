@@ -15,7 +15,7 @@ interface ChangeFlags {
   readonly dryRun?: boolean;
 }
 
-/** Adds the `init`, `publish`, `promote` and `yank` commands. */
+/** Adds the `init`, `publish`, `promote` and `recall` commands. */
 export function addCatalogCommands(program: Command, add: AddCommand): void {
   addInit(program, add);
   addPublish(program, add);
@@ -200,16 +200,16 @@ function addPromote(program: Command, add: AddCommand): void {
 function addYank(program: Command, add: AddCommand): void {
   const command = add<ChangeFlags & { level: YankLevel | 'none'; reason?: string; use?: string }>(
     program,
-    'yank <package>',
-    'withdraw a version (name@version), or undo that with --level none',
+    'recall <package>',
+    'recall a version (name@version), or undo that with --level none',
     [
-      'hyper-publish yank raft@1.1.0 --level warn --reason "slow elections" --use 1.1.1 --passphrase-file ~/passphrase',
-      'hyper-publish yank raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file ~/passphrase',
+      'hyper-publish recall raft@1.1.0 --level warn --reason "slow elections" --use 1.1.1 --passphrase-file ~/passphrase',
+      'hyper-publish recall raft@1.1.0 --level quarantine --reason "loses writes" --use 1.0.0 --passphrase-file ~/passphrase',
     ],
     async (context, flags, [id = '']) => {
       const { yank } = await import('../publication/yank.ts');
       if (flags.reason === undefined && flags.level !== 'none')
-        throw new HyperSyncError(codes.invalidUsage, 'A yank needs --reason, which customers see.');
+        throw new HyperSyncError(codes.invalidUsage, 'A recall needs --reason, which customers see.');
       const request = { package: id, level: flags.level, reason: flags.reason ?? '', replacement: flags.use ?? null };
       const options = changeOptions(context, flags);
       report(context, await yank(await context.workspace(), await context.passphrase(), request, options), flags);

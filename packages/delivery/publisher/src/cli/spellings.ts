@@ -7,6 +7,7 @@ export const SPELLINGS: Spellings = {
     channels: 'channel',
     releases: 'release',
     licenses: 'license',
+    yank: 'recall',
     key: 'keys',
     tier: 'tiers',
     'fleet status': 'fleet',
@@ -14,8 +15,7 @@ export const SPELLINGS: Spellings = {
   },
   suggestions: {
     'keys ceremony new-key': ['keys ceremony keygen NAME'],
-    recall: ['yank --help'],
-    unpublish: ['yank --help'],
+    unpublish: ['recall --help'],
     list: ['release list', 'channel list', 'license list'],
   },
 };

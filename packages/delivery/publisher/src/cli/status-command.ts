@@ -38,7 +38,7 @@ function formatStatus(status: WorkspaceStatus): string {
     section('Tiers', tiers),
     section('Unpublished builds', status.unpublished),
     section('Candidates', status.candidates),
-    section('Yanked versions', yanked),
+    section('Recalled versions', yanked),
     formatExpiries(status.expiries),
     section('Licenses', licenseLines(status)),
   ].join('\n');

@@ -151,8 +151,8 @@ function yankChanges(before: readonly Revocation[], after: readonly Revocation[]
   const lifted = before.filter((old) => !after.some((yank) => idOf(yank) === idOf(old)));
   const made = after.filter((yank) => !before.some((old) => canonicalJson({ ...old }) === canonicalJson({ ...yank })));
   return [
-    ...made.map((yank) => `${idOf(yank)} is yanked at the level ${yank.level}: ${JSON.stringify(yank.reason)}`),
-    ...lifted.map((yank) => `${idOf(yank)} is no longer yanked.`),
+    ...made.map((yank) => `${idOf(yank)} is recalled at the level ${yank.level}: ${JSON.stringify(yank.reason)}`),
+    ...lifted.map((yank) => `${idOf(yank)} is no longer recalled.`),
   ];
 }
 

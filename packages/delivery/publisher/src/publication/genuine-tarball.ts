@@ -39,8 +39,8 @@ export function genuineTarball(
     `${id} cannot be re-signed: it has no matching build, and ${problem}.`,
     {
       hint:
-        `Restore its build to ${workspace.paths.builds} from a backup, or withdraw it with: ` +
-        `hyper-publish yank ${id} --level quarantine --reason TEXT. Then run this command again.`,
+        `Restore its build to ${workspace.paths.builds} from a backup, or recall it with: ` +
+        `hyper-publish recall ${id} --level quarantine --reason TEXT. Then run this command again.`,
     },
   );
 }

@@ -105,7 +105,7 @@ function tierRows({ status, packages, details = [] }: TierOutlook): readonly str
   const width = Math.max(...listed.map((change) => change.package.length));
   const changes = listed.map((change) => {
     const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
-    return `${change.package.padEnd(width)} ${move}${change.withdrawn ? '  (yanked)' : ''}`;
+    return `${change.package.padEnd(width)} ${move}${change.withdrawn ? '  (recalled)' : ''}`;
   });
   return [...changes, ...details].map((line) => `      ${line}`);
 }

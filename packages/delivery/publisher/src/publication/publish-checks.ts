@@ -164,7 +164,7 @@ async function checkOne(open: OpenWorker, draft: Draft, { from, to }: Upgrade): 
     const message = `A cluster could not upgrade from ${old.name} to ${next.name} one member at a time. ${thrown.message}`;
     const { name, version } = from.artifact.entry;
     if (isBlocked(draft.state, name, version)) return message;
-    const hint = `Use a new message or record only from a new format on, declare renamed settings in the descriptor, and build again. If ${old.name} is at fault, first yank it at the level block.`;
+    const hint = `Use a new message or record only from a new format on, declare renamed settings in the descriptor, and build again. If ${old.name} is at fault, first recall it at the level block.`;
     throw reworded(thrown, message, hint);
   }
 }

@@ -46,7 +46,7 @@ export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
     }
     released.push(id);
     if (isYanked(draft.state, id.name, id.version) && (request.channel ?? request.from) === undefined)
-      throw refusal(`${shortId(id)} is yanked.`, 'Name another version, or undo the yank with --level none.');
+      throw refusal(`${shortId(id)} is recalled.`, 'Name another version, or undo the recall with --level none.');
     if (artifact.facts.kind !== 'library') offered.push(id);
   }
   draft = withHotfix(draft, {

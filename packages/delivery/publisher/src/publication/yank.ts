@@ -53,7 +53,11 @@ function checkReplacement(state: CatalogState, name: string, version: string, re
   artifactOf(state, name, replacement);
   const level = state.yanked.find((entry) => entry.package === name && entry.version === replacement)?.level;
   if (replacement !== version && level !== 'block' && level !== 'quarantine') return;
-  throw new HyperSyncError(codes.releaseRefused, `${name}@${replacement} is yanked, so it cannot be the replacement.`, {
-    hint: 'Name another version with --use, or leave the flag out.',
-  });
+  throw new HyperSyncError(
+    codes.releaseRefused,
+    `${name}@${replacement} is recalled, so it cannot be the replacement.`,
+    {
+      hint: 'Name another version with --use, or leave the flag out.',
+    },
+  );
 }

@@ -160,11 +160,11 @@ function checkYanked(state: CatalogState, move: Move): void {
     const hasFix = own !== undefined && !isYanked(state, name, own);
     const canConsent = hasFix && !isBlocked(state, name, version);
     if (canConsent && (hasConsent || accepted.includes(shortId({ name, version: own })))) continue;
-    const consent = canConsent ? 'To go on with the yanked version, add --drop-fixes. ' : '';
+    const consent = canConsent ? 'To go on with the recalled version, add --drop-fixes. ' : '';
     const hint =
       hasFix && findChannel(state, move.channel) !== null
         ? `${consent}To keep ${shortId({ name, version: own })} instead, run:\n  ${keepingCommand(state, move)}`
         : `Choose another release, or publish a fix by name with --from ${record.number} --channel ${move.channel}.`;
-    throw refusal(`Release ${releaseLabel(record)} contains ${name}@${version}, which is yanked.`, hint);
+    throw refusal(`Release ${releaseLabel(record)} contains ${name}@${version}, which is recalled.`, hint);
   }
 }

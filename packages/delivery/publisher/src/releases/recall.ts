@@ -98,7 +98,7 @@ function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly
   if (!isYanked(state, entry.name, entry.version)) return [];
   const hasIt = (number: number): boolean => versionIn(requireRelease(state, number), entry.name) === entry.version;
   const advice = (flag: string, lacking: string): string =>
-    `keeps the yanked ${shortId(entry)}, because its release line has no ${lacking}. Publish a fix by name with ${flag}.`;
+    `keeps the recalled ${shortId(entry)}, because its release line has no ${lacking}. Publish a fix by name with ${flag}.`;
   const channels = Object.entries(state.channels ?? {}).filter(([, channel]) => releasesOf(channel).some(hasIt));
   const steps = releaseLinesOf(state).steps.filter(({ install }) => hasIt(install));
   return [

@@ -57,7 +57,7 @@ export async function successorFiles(request: SuccessorRequest): Promise<Success
     if (!isHyperSyncError(thrown)) throw thrown;
     const withdraws = before !== undefined && revokesAccess(request);
     const outcome = withdraws
-      ? 'All successors are withdrawn until the ledger is repaired and hyper-publish publish --renew has run.'
+      ? 'No successor is published until the ledger is repaired and hyper-publish publish --renew has run.'
       : 'No successor was updated.';
     return {
       digest: withdraws ? undefined : before,

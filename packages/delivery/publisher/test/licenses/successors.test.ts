@@ -121,7 +121,7 @@ test('the revocation of a license key withdraws its successors even if the ledge
   expect(await succeed('publish', '--renew')).toContain('No successor was updated');
   expect(successorPathsIn(vendor.workspace.paths.tree).size).toBe(2);
   const { stderr } = await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
-  expect(stderr).toContain('All successors are withdrawn');
+  expect(stderr).toContain('No successor is published');
   expect(successorPathsIn(vendor.workspace.paths.tree).size).toBe(0);
 });
 

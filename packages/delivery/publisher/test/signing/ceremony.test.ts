@@ -40,7 +40,7 @@ const refused = (text: string) => ({
   code: expect.any(Number),
   stderr: expect.stringMatching(new RegExp(`error .*${text}`, 's')),
 });
-const YANK = ['yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow'];
+const YANK = ['recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'slow'];
 
 async function complete(...holders: string[]): Promise<void> {
   for (const id of holders) expect(await sign(id)).toMatchObject(OK);

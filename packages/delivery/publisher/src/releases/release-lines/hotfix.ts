@@ -108,7 +108,10 @@ function checkVersions(
   const added = versions.filter(({ entry }) => versionIn(base, entry.name) !== entry.version);
   const yanked = added.find(({ entry }) => isYanked(state, entry.name, entry.version));
   if (yanked !== undefined)
-    throw refusal(`${shortId(yanked.entry)} is yanked.`, 'Name another version, or undo the yank with --level none.');
+    throw refusal(
+      `${shortId(yanked.entry)} is recalled.`,
+      'Name another version, or undo the recall with --level none.',
+    );
   const { runtime } = lineup;
   if (runtime.facts.kind !== 'runtime') return;
   for (const { artifact } of lineup.plugins.values()) {
