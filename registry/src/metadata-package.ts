@@ -28,8 +28,8 @@ import {
   type ReleaseFile,
   type TierId,
 } from '@hypersync/manifest';
+import { packFiles } from '@hypersync/manifest/pack-files';
 import { LRUCache } from 'lru-cache';
-import { packTarball } from './pack-tarball.ts';
 import { indexesOf, readReleaseFile, successorFilesOf } from './tree/release-files.ts';
 import { baseOf, bundlePath, readFileOf } from './tree/tree-files.ts';
 import type { Tree } from './tree/tree.ts';
@@ -101,7 +101,8 @@ async function build(tree: Tree, tier: TierId, version: string): Promise<Metadat
   const about = { name: METADATA_PACKAGE, version, description, license: 'Apache-2.0' };
   const files = await contentFor(tree, tier);
   files.set('package.json', toUtf8(`${JSON.stringify(about, null, 2)}\n`));
-  const tarball = packTarball(files);
+  // These fields are part of the bytes of the versions that mirrors already hold.
+  const tarball = packFiles(files, { uid: 0, gid: 0, mtime: new Date(0) });
   const sha512 = sha512Hex(tarball);
   const dist = { integrity: sha512Integrity(sha512), shasum: createHash('sha1').update(tarball).digest('hex') };
   return { version, tier, manifest: { ...about, dist }, tarball, sha512 };

@@ -53,7 +53,12 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(3, 'packages/runtime/state', 'base interface kv-model storage'),
   rules(3, 'packages/runtime/access', 'base kv-model'),
   // The manifest package imports the settings because it released them.
-  rules(4, 'packages/delivery/manifest', 'base interface schemas manifests document-parser settings', 'ajv semver'),
+  rules(
+    4,
+    'packages/delivery/manifest',
+    'base interface schemas manifests document-parser settings',
+    'ajv semver pako tar',
+  ),
   rules(
     5,
     'packages/delivery/trust',

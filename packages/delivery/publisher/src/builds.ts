@@ -27,11 +27,12 @@ import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.
 import { withSandbox } from './build/plugin-sandbox.ts';
 import { buildSdk } from './build/sdk-package.ts';
 import { findSdkSources, type SdkSource } from './build/sdk-sources.ts';
+import { isSameArchive } from './build/tarball.ts';
 import { isVersion } from './build/version.ts';
 import { placementIn, type Placement } from './releases/placement.ts';
 import { readState } from './tree/catalog-state.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
-import { fileBase } from './tree/npm-metadata.ts';
+import { fileBase, packagePath } from './tree/npm-metadata.ts';
 import { anchorFrom } from './publication/self-check.ts';
 import { lockTree } from './tree/tree-lock.ts';
 import { recoverTree } from './tree/tree-transaction.ts';
@@ -135,8 +136,9 @@ async function storeBuilds(
     recoverTree(tree);
     const { packages } = readState(tree, workspace.vendor);
     const stored: StoredBuild[] = [];
-    for (const build of builds) {
-      const published = packages[build.name]?.[build.version]?.entry.tarball.sha512;
+    for (const made of builds) {
+      const published = packages[made.name]?.[made.version]?.entry.tarball.sha512;
+      const build = published === undefined || published === made.sha512 ? made : asPublished(tree, made, published);
       if (published !== undefined && published !== build.sha512) {
         onSkipped?.(build);
         continue;
@@ -148,6 +150,16 @@ async function storeBuilds(
   } finally {
     unlock();
   }
+}
+
+/**
+ * Gives a build the published tarball if that differs only in its compression. Releases up to 0.5.0 compressed with the
+ * zlib of their Node.js, whose output varies between builds of Node.js.
+ */
+function asPublished(tree: string, build: StoredBuild, sha512: string): StoredBuild {
+  const tarball = readBounded(join(tree, packagePath(build.name, build.version, 'tgz')), LIMITS.tarballBytes);
+  const isSame = tarball !== null && sha512Hex(tarball) === sha512 && isSameArchive(tarball, build.tarball);
+  return isSame ? { ...build, tarball, sha512 } : build;
 }
 
 function sourceOf(checkout: string, id: string): string {

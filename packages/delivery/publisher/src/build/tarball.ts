@@ -1,12 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { constants, gzipSync } from 'node:zlib';
-import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { gunzipSync } from 'node:zlib';
+import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
-import { create, entriesSync } from 'tar';
-import { writeFiles } from './write-files.ts';
+import { packFiles } from '@hypersync/manifest/pack-files';
+import { entriesSync } from 'tar';
 
 /** An npm package tarball, in which every file is under `package/`. */
 export interface Tarball {
@@ -15,24 +11,17 @@ export interface Tarball {
   readonly files: readonly ArtifactFile[];
 }
 
-/**
- * Packs files into a reproducible tarball: sorted entries, mode 0644, no times, owners or extended headers, and no
- * operating system in the gzip header.
- */
+/** Packs files into a reproducible tarball. See {@link packFiles}. */
 export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promise<Tarball> {
   const paths = [...files.keys()].sort();
   for (const path of paths) checkName(path);
-  const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
-  try {
-    writeFiles(join(stage, 'package'), files);
-    const stream = create(
-      { cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true, strict: true },
-      paths.map((path) => `package/${path}`),
-    );
-    return { bytes: gzip(await buffer(stream)), files: paths.map((path) => describe(path, files.get(path))) };
-  } finally {
-    rmSync(stage, { recursive: true, force: true });
-  }
+  return { bytes: packFiles(files), files: paths.map((path) => describe(path, files.get(path))) };
+}
+
+/** Whether two tarballs differ at most in their compression. */
+export function isSameArchive(one: Uint8Array, other: Uint8Array): boolean {
+  const limit = { maxOutputLength: LIMITS.unpackedBytes };
+  return gunzipSync(one, limit).equals(gunzipSync(other, limit));
 }
 
 /** Rejects a path that does not fit an archive without extended headers. */
@@ -44,15 +33,6 @@ function checkName(path: string): void {
 
 function describe(path: string, bytes: Uint8Array = new Uint8Array()): ArtifactFile {
   return { path, size: bytes.length, sha512: sha512Hex(bytes) };
-}
-
-/**
- * Compresses reproducibly. Byte 9 is the operating system, set to "unknown" (RFC 1952); Node.js writes no timestamp.
- */
-function gzip(bytes: Uint8Array): Uint8Array {
-  const zipped = gzipSync(bytes, { level: constants.Z_BEST_COMPRESSION });
-  zipped[9] = 255;
-  return zipped;
 }
 
 /** Returns the `plugin.mjs` of a plugin's tarball. */

@@ -1,6 +1,9 @@
 import { rmSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { sha512Hex } from '@hypersync/base';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { storeBuild } from '../../src/builds.ts';
 import { publish, readBuilds, rotateKeys, runPublisher } from '../../src/index.ts';
 import { checkOutput } from '../output-schema.ts';
 import { readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
@@ -57,6 +60,16 @@ describe('the build of a published version', () => {
     vendor.addMechanism('gossip', CHANGE);
     await build();
     expect(readBuilds(vendor.workspace)).toEqual(before.filter(({ mechanism }) => mechanism !== 'gossip'));
+  });
+
+  it('is restored if it was published with another zlib', async () => {
+    const [built] = await vendor.build('1.1.0', ['gossip']);
+    const tarball = gzipSync(gunzipSync(built!.tarball), { level: 1 });
+    storeBuild(vendor.workspace, { ...built!, tarball, sha512: sha512Hex(tarball) });
+    await publish(vendor.workspace, vendor.passphrase);
+    rmSync(vendor.workspace.paths.builds, { recursive: true });
+    expect(await build('gossip', '--version', '1.1.0')).toMatchObject({ code: 0 });
+    expect(readBuilds(vendor.workspace).map(({ sha512 }) => sha512)).toEqual([sha512Hex(tarball)]);
   });
 
   it('survives a root rotation and a build, so that a package key can still be revoked', async () => {
