@@ -7,6 +7,7 @@ interface FileSetting {
   readonly source: string;
   /** The directory of the configuration file, against which relative paths are resolved. */
   readonly base: string;
+  readonly file: string;
 }
 
 /**
@@ -41,7 +42,7 @@ export function readConfig(path: string, allowed: readonly string[]): ReadonlyMa
       throw new HyperSyncError(codes.invalidConfiguration, `${path}: the name of the release needs quotes.`, {
         hint: 'Write it as in release: "2027.10". Without quotes, YAML reads it as a number.',
       });
-    settings.set(key, { value, source: `${path}: ${key}`, base });
+    settings.set(key, { value, source: `${path}: ${key}`, base, file: path });
   }
   return settings;
 }

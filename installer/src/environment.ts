@@ -106,6 +106,8 @@ export interface InstallerEnvironment {
   readonly canExecute?: (path: string) => boolean;
   /** Throws the system's error if this user may not change a directory. A dry run needs it, because it writes none. */
   readonly checkWritable?: (folder: string) => void;
+  /** Whether only root and this user can change or replace a file. The default assumes so. */
+  readonly isProtected?: (path: string) => boolean;
   /** Asks a Node.js binary for its version, such as `26.0.0`. Returns null if it gives none. */
   readonly versionOfNode?: (path: string) => string | null;
   /** Resolves the links in a path. It returns a path that cannot be resolved unchanged. */

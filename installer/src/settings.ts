@@ -13,7 +13,15 @@ export interface Source {
   /** An offline bundle to use instead of the registry, with no network access. */
   readonly offline: string | null;
   readonly tokenFile: string | null;
+  readonly tokenCommand: TokenCommand | null;
   readonly ca: string | null;
+}
+
+/** A shell command that prints the credential for the registry. */
+export interface TokenCommand {
+  readonly text: string;
+  /** The file that names it, or null if a flag or a variable does. */
+  readonly file: string | null;
 }
 
 /** The resolved settings. Flags override environment variables, which override the file. Paths are absolute. */
@@ -29,6 +37,8 @@ export interface Settings extends Source {
   readonly license: { readonly file: string } | { readonly text: string; readonly source: string } | null;
   /** A place outside the installation to which the given bundle is copied, and where later commands look for it. */
   readonly bundleHome?: string;
+  /** Whether the command sets up the services, which will use its source later. */
+  readonly isForServices?: boolean;
   /** How many generations stay besides the active one when an installation or upgrade prunes. */
   readonly keepGenerations: number;
   /** Whether the command's changes are kept in memory. It is only a flag. */
@@ -79,6 +89,7 @@ const KEYS = {
   offline: { flag: 'offline', variable: 'HYPERSYNC_OFFLINE', file: 'offline' },
   license: { flag: 'license', variable: 'HYPERSYNC_LICENSE', file: 'license' },
   tokenFile: { flag: 'tokenFile', variable: 'HYPERSYNC_TOKEN_FILE', file: 'token_file' },
+  tokenCommand: { flag: 'tokenCommand', variable: 'HYPERSYNC_TOKEN_COMMAND', file: 'token_command' },
   ca: { flag: 'ca', variable: 'HYPERSYNC_CA', file: 'ca' },
   output: { flag: 'output', variable: 'HYPERSYNC_OUTPUT', file: 'output' },
   wait: { flag: 'wait', variable: 'HYPERSYNC_WAIT', file: 'wait' },
@@ -93,7 +104,7 @@ const KEYS = {
 } as const satisfies Record<string, Key>;
 
 type Name = keyof typeof KEYS;
-type Found = { readonly value: string; readonly source: string; readonly base: string };
+type Found = { readonly value: string; readonly source: string; readonly base: string; readonly file?: string };
 
 const PATH_FLAGS: ReadonlySet<string> = new Set(['root', 'config', 'offline', 'license', 'tokenFile', 'ca']);
 const SELF_TEST_MS = 120_000;
@@ -106,6 +117,8 @@ const REPLACED_BY: Readonly<Partial<Record<Name, Name>>> = {
   release: 'channel',
   channel: 'release',
   offline: 'registry',
+  tokenFile: 'tokenCommand',
+  tokenCommand: 'tokenFile',
 };
 
 /** Combines the flags, the environment and the configuration file, in that order of precedence. */
@@ -135,6 +148,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),
     offline: path('offline'),
     tokenFile: path('tokenFile'),
+    tokenCommand: tokenCommandOf(find('tokenCommand'), find('tokenFile')),
     ca: path('ca'),
   };
   return {
@@ -224,6 +238,13 @@ function licenseOf(found: Found | null, home: string): Settings['license'] {
   if (found === null) return null;
   const { value, source, base } = found;
   return containsJwt(value) ? { text: value, source } : { file: absolute(value, base, home) };
+}
+
+function tokenCommandOf(command: Found | null, tokenFile: Found | null): TokenCommand | null {
+  if (command === null) return null;
+  if (tokenFile !== null) throw invalidSetting(command, `cannot be used with ${tokenFile.source}`);
+  if (command.value.trim() === '') throw invalidSetting(command, 'is empty');
+  return { text: command.value, file: command.file ?? null };
 }
 
 function oneOf<T extends string>(found: Found | null, allowed: readonly T[], otherwise: T): T {

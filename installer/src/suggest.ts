@@ -13,6 +13,7 @@ const REGISTRY = [
   '--registry',
   '--registry-kind',
   '--token-file',
+  '--token-command',
   '--ca',
   '--connect-timeout',
   '--timeout',
@@ -74,10 +75,12 @@ function carriedFlags({ settings }: Invocation, words: readonly string[]): reado
 
 /**
  * Returns a flag's value as a suggestion may print it. A secret must not be printed, and a pipe cannot be read a second
- * time, so both become the placeholder `FILE`. Returns null for an invalid registry address.
+ * time, so both become the placeholder `FILE`. A token command may contain a secret too. Returns null for an
+ * invalid registry address.
  */
 function printableValue(flag: string, value: string): string | null {
   if (flag === '--registry') return printableAddress(value);
+  if (flag === '--token-command') return 'COMMAND';
   return containsJwt(value) || /^\/(dev\/(stdin|fd\/)|proc\/self\/)/.test(value) ? 'FILE' : value;
 }
 

@@ -9,6 +9,7 @@ import { findSite, useSite } from '@hypersync/base/steps';
 import { isSystemCallError } from '@hypersync/base/system-error';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
+import { isProtected } from './input-file.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
@@ -49,6 +50,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       programDirectory: import.meta.dirname,
       canExecute,
       checkWritable: (folder) => accessSync(folder, constants.W_OK),
+      isProtected,
       versionOfNode,
       realPath,
       interrupted: interrupted.signal,

@@ -17,6 +17,7 @@ const VENDOR = [
   new Option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)'),
   new Option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)'),
   new Option('--token-file <file>', 'file with the access token for a standard npm registry'),
+  new Option('--token-command <command>', 'shell command that prints a short-lived token for that registry'),
   new Option('--ca <file>', 'PEM file with additional trusted CA certificates'),
   new Option('--connect-timeout <duration>', 'time allowed for connecting, including the proxy tunnel and TLS'),
   new Option('--timeout <duration>', 'time that a request may go without receiving data'),

@@ -11,6 +11,7 @@ export const SPELLINGS: Spellings = {
     '--registry',
     '--ca',
     '--token-file',
+    '--token-command',
     '--timeout',
     '--retries',
     '--output',

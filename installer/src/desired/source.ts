@@ -1,9 +1,10 @@
 /**
  * @file The source that an installation remembers, in `<root>/source`. The CA, the token and the bundle are copied
- * there, because the updater runs as a service that cannot see a home directory.
+ * there, because the updater runs as a service that cannot see a home directory. The place of the token and
+ * the bundle is remembered too, because another program may put a newer one there.
  */
 import { basename, dirname } from 'node:path';
-import { bytesEqual, LIMITS } from '@hypersync/base';
+import { bytesEqual, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
 import { isInContainer } from '@hypersync/base/steps';
 import { makeFolders, replaceFiles, writeError } from '@hypersync/store';
@@ -30,9 +31,22 @@ const isRecord = shape.record<SourceRecord>({
   offline: shape.nullable(shape.textUpTo(4096)),
 });
 
+/** The contents of `token.json`. It is private, unlike `source.json`, because a command may contain a secret. */
+interface TokenRecord {
+  readonly file: string | null;
+  readonly command: string | null;
+}
+
+const NO_TOKEN: TokenRecord = { file: null, command: null };
+const isTokenRecord = shape.record<TokenRecord>({
+  file: shape.nullable(shape.anyText),
+  command: shape.nullable(shape.anyText),
+});
+
 const COPIES = {
   ca: { name: 'ca.crt', maxBytes: LIMITS.certificateBundleBytes, mode: 0o644 },
   tokenFile: { name: 'token', maxBytes: LIMITS.keyFileBytes, mode: 0o600 },
+  tokenRecord: { name: 'token.json', maxBytes: LIMITS.configBytes, mode: 0o600 },
   offline: { name: 'bundle.tgz', maxBytes: LIMITS.tarballBytes, mode: 0o644 },
 } as const;
 type Copied = keyof typeof COPIES;
@@ -61,9 +75,45 @@ export function withRememberedSource(
     registry: named.registry ?? saved.registry,
     registryKind: named.registryKind === 'auto' ? saved.registryKind : named.registryKind,
     ca: named.ca ?? copy('ca'),
-    tokenFile: named.tokenFile ?? copy('tokenFile'),
+    ...(named.tokenFile === null && named.tokenCommand === null && rememberedToken(environment, root)),
     offline: named.offline ?? (usesBundle && named.registry === null ? bundle : null),
   };
+}
+
+function rememberedToken(environment: InstallerEnvironment, root: string): Pick<Source, 'tokenFile' | 'tokenCommand'> {
+  const { file, command } = readTokenRecord(environment, root);
+  if (command !== null) return { tokenFile: null, tokenCommand: { text: command, file: copyOf(root, 'tokenRecord') } };
+  const copy = copyOf(root, 'tokenFile');
+  return { tokenFile: file ?? (isFile(environment, copy) ? copy : null), tokenCommand: null };
+}
+
+/** Returns the file to read the token from now. The copy stands in while a remembered file is missing or hidden. */
+export function currentTokenFile({ environment, settings: { root, named, tokenFile } }: Context): string | null {
+  if (tokenFile === null || named.tokenFile !== null) return tokenFile;
+  const { fs, isProtected = () => true, realPath = (path) => path } = environment;
+  // Anybody can create a file of that name in a directory such as /tmp, once the operator's is gone.
+  const isForeign = (): boolean =>
+    (fs.stat(realPath(dirname(tokenFile)))!.mode & 0o002) !== 0 && !isProtected(tokenFile);
+  const size = isFile(environment, tokenFile) && !isForeign() ? fs.stat(realPath(tokenFile))?.size : 0;
+  return size ? tokenFile : copyOf(root, 'tokenFile');
+}
+
+/**
+ * Returns the token command, or null if there is none.
+ * @throws HS-1007 if another user could have written it, who would otherwise run a program as this one.
+ */
+export function trustedTokenCommand({ environment, settings: { tokenCommand } }: Context): string | null {
+  if (tokenCommand === null) return null;
+  const { text, file } = tokenCommand;
+  if (file === null || environment.isProtected?.(file) !== false) return text;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `${file} names a token command, but another user can change it.`,
+    {
+      hint: 'Give the file and its directory to root, and let nobody else write to them. Or pass --token-command.',
+      details: { path: file },
+    },
+  );
 }
 
 /** The writes that make an installation remember the source of a command. */
@@ -82,7 +132,8 @@ interface Copy {
 }
 
 /** Compares the source of this command with the remembered one. */
-export function compareSource({ environment, settings }: Context): SourceUpdate {
+export function compareSource(context: Context): SourceUpdate {
+  const { environment, settings } = context;
   // The environment of a container is its whole configuration, so a mirror that it no longer names must not stay.
   if (isInContainer()) return { isChange: false, save: null };
   const { root, registry, registryKind, offline, bundleHome } = settings;
@@ -93,33 +144,61 @@ export function compareSource({ environment, settings }: Context): SourceUpdate 
     registryKind,
     offline: bundleHome ?? (isOwnBundle ? (saved.offline ?? offline) : offline),
   };
-  const places: (readonly [Copied, string])[] = [
-    ...(['ca', 'tokenFile', 'offline'] as const).map((key) => [key, copyOf(root, key)] as const),
-    ...(bundleHome === undefined ? [] : [['offline', bundleHome] as const]),
-  ];
-  const copies = places.flatMap(([key, path]): readonly Copy[] => {
-    const [given, { maxBytes }] = [settings[key], COPIES[key]];
+  const tokenFile = currentTokenFile(context);
+  const copied = (key: Copied, given: string | null, path = copyOf(root, key)): readonly Copy[] => {
     if (given === path) return [];
     // A pipe cannot be read a second time, so nothing of it is kept.
-    const bytes = given !== null && isFile(environment, given) ? readInput(environment, given, maxBytes) : null;
-    const kept = readOwn(environment, path, maxBytes);
-    return (bytes === null || kept === null ? bytes === kept : bytesEqual(bytes, kept)) ? [] : [{ key, path, bytes }];
-  });
+    const isKept = given !== null && isFile(environment, given);
+    return ifChanged(environment, {
+      key,
+      path,
+      bytes: isKept ? readInput(environment, given, COPIES[key].maxBytes) : null,
+    });
+  };
+  const token = tokenRecordOf(context);
+  const tokenBytes = (token.file ?? token.command) === null ? null : shape.encode({ schemaVersion: 1, ...token });
+  const [ca, tokenCopy] = [copied('ca', settings.ca), copied('tokenFile', tokenFile)];
+  const copies = [
+    ...ca,
+    ...tokenCopy,
+    ...ifChanged(environment, { key: 'tokenRecord', path: copyOf(root, 'tokenRecord'), bytes: tokenBytes }),
+    ...copied('offline', offline),
+    ...(bundleHome === undefined ? [] : copied('offline', offline, bundleHome)),
+  ];
+  const isOtherRegistry = record.registry !== saved.registry;
   const isChange =
-    record.registry !== saved.registry ||
+    isOtherRegistry ||
     record.registryKind !== saved.registryKind ||
     (record.offline === null) !== (saved.offline === null) ||
-    copies.some(({ key }) => key !== 'offline');
+    ca.length > 0 ||
+    // A token that was refreshed in its remembered place is the same source.
+    (tokenCopy.length > 0 && settings.named.tokenFile !== null) ||
+    token.command !== readTokenRecord(environment, root).command;
   const isSaved = !isChange && copies.length === 0 && record.offline === saved.offline;
-  return { isChange, save: isSaved ? null : () => writeSource(environment, root, record, copies) };
+  return { isChange, save: isSaved ? null : () => writeSource(environment, root, { record, copies, isOtherRegistry }) };
+}
+
+function ifChanged(environment: InstallerEnvironment, copy: Copy): readonly Copy[] {
+  const { key, path, bytes } = copy;
+  const kept = readOwn(environment, path, COPIES[key].maxBytes);
+  return (bytes === null || kept === null ? bytes === kept : bytesEqual(bytes, kept)) ? [] : [copy];
+}
+
+function tokenRecordOf(context: Context): TokenRecord {
+  const { root, named, tokenFile } = context.settings;
+  // These paths lead to another file in each process.
+  const isLasting = (path: string): boolean =>
+    isFile(context.environment, path) && !/^\/(dev\/(stdin|fd\/)|proc\/)/.test(path);
+  const isKept = tokenFile !== copyOf(root, 'tokenFile') && (named.tokenFile === null || isLasting(named.tokenFile));
+  return { file: isKept ? tokenFile : null, command: trustedTokenCommand(context) };
 }
 
 async function writeSource(
-  { fs }: InstallerEnvironment,
+  environment: InstallerEnvironment,
   root: string,
-  record: SourceRecord,
-  copies: readonly Copy[],
+  { record, copies, isOtherRegistry }: { record: SourceRecord; copies: readonly Copy[]; isOtherRegistry: boolean },
 ): Promise<void> {
+  const { fs } = environment;
   const folder = folderOf(root);
   const write = async (path: string, bytes: Uint8Array, mode: number): Promise<void> => {
     await makeFolders(fs, dirname(path));
@@ -128,11 +207,16 @@ async function writeSource(
   try {
     // The old token goes first and the new one comes last, so that no crash pairs a token with another registry.
     const gone = copies.filter(
-      ({ key, path, bytes }) => (bytes === null || key === 'tokenFile') && fs.stat(path) !== null,
+      ({ key, path, bytes }) =>
+        (bytes === null || (isOtherRegistry && (key === 'tokenFile' || key === 'tokenRecord'))) &&
+        fs.stat(path) !== null,
     );
     for (const { path } of gone) fs.remove(path);
     if (gone.length > 0) await fs.sync([folder]);
-    await write(`${folder}/${RECORD}`, shape.encode({ schemaVersion: 1, ...record }), 0o644);
+    // Writing the same record again would make the updater restart for each refreshed token.
+    const [recordPath, encoded] = [`${folder}/${RECORD}`, shape.encode({ schemaVersion: 1, ...record })];
+    const kept = readOwn(environment, recordPath, LIMITS.configBytes);
+    if (kept === null || !bytesEqual(kept, encoded)) await write(recordPath, encoded, 0o644);
     for (const { key, path, bytes } of copies) if (bytes !== null) await write(path, bytes, COPIES[key].mode);
   } catch (thrown) {
     throw writeError(thrown, `Saving the source in ${folder}`);
@@ -141,8 +225,10 @@ async function writeSource(
 
 /** Returns a function that tells whether a command has saved another source since. It is cheap enough to poll. */
 export function watchSource({ environment: { fs }, settings: { root } }: Context): () => boolean {
-  const paths = [`${folderOf(root)}/${RECORD}`, copyOf(root, 'ca'), copyOf(root, 'tokenFile')];
-  const stamp = (): string => paths.map((path) => fs.stat(path)?.mtimeMs).join();
+  const paths = [`${folderOf(root)}/${RECORD}`, copyOf(root, 'ca'), copyOf(root, 'tokenRecord')];
+  // The copy of the token is read for each request, so only its presence matters.
+  const hasToken = (): boolean => fs.stat(copyOf(root, 'tokenFile')) !== null;
+  const stamp = (): string => [...paths.map((path) => fs.stat(path)?.mtimeMs), hasToken()].join();
   const initial = stamp();
   return () => stamp() !== initial;
 }
@@ -157,6 +243,11 @@ function mirrorOf({ anchor }: InstallerEnvironment, registry: string): string | 
 function readRecord(environment: InstallerEnvironment, root: string): SourceRecord {
   const bytes = readOwn(environment, `${folderOf(root)}/${RECORD}`, LIMITS.configBytes);
   return (bytes && shape.decode(bytes, isRecord)) ?? VENDOR;
+}
+
+function readTokenRecord(environment: InstallerEnvironment, root: string): TokenRecord {
+  const bytes = readOwn(environment, copyOf(root, 'tokenRecord'), LIMITS.configBytes);
+  return (bytes && shape.decode(bytes, isTokenRecord)) ?? NO_TOKEN;
 }
 
 function readOwn({ fs }: InstallerEnvironment, path: string, maxBytes: number): Uint8Array | null {

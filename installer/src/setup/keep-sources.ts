@@ -31,6 +31,7 @@ function sourcesOf({ settings: { named } }: Context): readonly Source[] {
     { key: 'registry_kind', value: named.registryKind === 'auto' ? null : named.registryKind },
     { key: 'ca', value: named.ca, maxBytes: LIMITS.certificateBundleBytes },
     { key: 'token_file', value: named.tokenFile, maxBytes: LIMITS.keyFileBytes },
+    { key: 'token_command', value: named.tokenCommand?.text ?? null },
     { key: 'offline', value: named.offline, maxBytes: LIMITS.tarballBytes },
   ];
 }
@@ -53,15 +54,19 @@ export function overridingSources(context: Context): readonly string[] {
   });
   // A bundle takes precedence over a registry.
   const namesOnlyRegistry = settings.named.registry !== null && settings.named.offline === null;
-  return [...differing.map(({ key }) => key), ...(namesOnlyRegistry && 'offline' in saved ? ['offline'] : [])];
+  const rivals = [
+    ...(namesOnlyRegistry ? ['offline'] : []),
+    ...(settings.named.tokenCommand === null ? [] : ['token_file']),
+    ...(settings.named.tokenFile === null ? [] : ['token_command']),
+  ];
+  return [...differing.map(({ key }) => key), ...rivals.filter((key) => key in saved)];
 }
 
-/** Returns a context in which the installation remembers a given bundle at `MEMBER_BUNDLE`. */
-export function withMemberBundle(context: Context): Context {
+/** Returns the context for a member's installation, which remembers a given bundle at `MEMBER_BUNDLE`. */
+export function forMember(context: Context): Context {
   const { settings } = context;
-  return settings.named.offline === null
-    ? context
-    : { ...context, settings: { ...settings, bundleHome: MEMBER_BUNDLE } };
+  const bundle = settings.named.offline === null ? {} : { bundleHome: MEMBER_BUNDLE };
+  return { ...context, settings: { ...settings, ...bundle, isForServices: true } };
 }
 
 /** Creates `updater.env` if the command has used a proxy and the file is missing. Returns whether it did. */

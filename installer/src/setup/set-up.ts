@@ -33,7 +33,7 @@ import { withChanged, type Result } from '../report.ts';
 import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { rootProblem, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
-import { CONFIG_FOLDER, keepProxy, overridingSources, SOURCES_FILE, withMemberBundle } from './keep-sources.ts';
+import { CONFIG_FOLDER, forMember, keepProxy, overridingSources, SOURCES_FILE } from './keep-sources.ts';
 
 const RESULT = record<{ kind: string }>({ kind: text });
 const ENROLLMENT = record<{ stage: string }>({ stage: text });
@@ -47,7 +47,7 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
 
   const stage = enrollmentStage(context);
   const generation = store.state().current;
-  const installed = await captureResult(withMemberBundle(context), (installing) => {
+  const installed = await captureResult(forMember(context), (installing) => {
     const tier = installedTier(context);
     if (stage !== null && tier !== null) return updateMember(installing, flags, tier);
     return invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation);

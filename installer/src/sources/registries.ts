@@ -3,13 +3,13 @@ import { TIERS } from '@hypersync/manifest';
 import {
   isUnknownPath,
   parseCertificates,
-  readCredentialFile,
   secretOf,
   type Registry,
   type RegistryOptions,
 } from '@hypersync/registry-client';
 import type { Context } from '../context.ts';
 import { readInput } from '../input-file.ts';
+import { readRegistryToken } from './token.ts';
 
 /** Two clients for the same registry: one without the license and one with it. */
 export interface Registries {
@@ -40,7 +40,7 @@ export async function openRegistries(
   }
   const { address, token } = at;
   const { environment, settings, store, report } = context;
-  const own = settings.tokenFile === null ? null : await readCredentialFile(settings.tokenFile);
+  const own = await readRegistryToken(context);
   const secret = own ?? (token === null ? null : secretOf(token));
   const common = { address, ...networkOptions(context) };
   const unpack = async (tarball: Uint8Array) =>

@@ -135,7 +135,7 @@ it('--init saves the registry, its token and the proxy for the updater', async (
   expect(code, stderr).toBe(0);
   expect((await contextOf(host)).settings).toMatchObject({
     registry: 'https://mirror.example',
-    tokenFile: `${ROOT}/source/token`,
+    tokenFile: token,
   });
   expect(host.read('/etc/hypersync/updater.env')).toBe("HTTPS_PROXY='http://proxy.example:3128'\n");
   expect(host.read(`${ROOT}/source/token`)).toBe('secret');

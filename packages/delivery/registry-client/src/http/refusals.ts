@@ -28,12 +28,12 @@ const FROM_OTHER_SERVERS: Readonly<Record<number, Meaning>> = {
   401: [
     codes.registryUnauthorized,
     'requires valid credentials of its own',
-    'This response came from a mirror or gateway. Pass its token, or user:password, in a file with --token-file.',
+    'This response came from a mirror or gateway. Pass its token, or user:password, with --token-file or --token-command.',
   ],
   403: [
     codes.registryForbidden,
     'denied access',
-    'This response came from a mirror or firewall. Check the account in --token-file, or ask the administrator to allow this URL.',
+    'This response came from a mirror or firewall. Check the account of --token-file or --token-command, or ask the administrator to allow this URL.',
   ],
 };
 
