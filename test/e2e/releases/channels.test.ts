@@ -19,7 +19,7 @@ test('a release to one channel changes nothing for the others', async () => {
 
   await world.release('gossip', '1.0.1');
   expect([await stable.upgrade(), await stable.versionOf(RAFT), await beta.upgrade()]).toEqual([3, '1.0.0', 2]);
-  expect(await world.errorOf('promote')).toContain('no candidate');
+  expect(await world.errorOf('promote')).toContain('by name: raft@1.1.0 was released to beta.');
   await world.run('publish', '--channel', 'beta');
   expect([await beta.upgrade(), await beta.versionOf(GOSSIP), await beta.versionOf(RAFT)]).toEqual([
     4,

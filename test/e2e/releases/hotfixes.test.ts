@@ -41,6 +41,44 @@ test('a hotfix and its recall stay within an older release line', async () => {
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.1');
 });
 
+test('a recall does not go back past a fix that stable has, or is rolling out', async () => {
+  await using world = await World.create();
+  const recall = (id: string, ...flags: string[]) =>
+    world.run('recall', id, '--level', 'block', '--reason', 'loses writes', ...flags);
+  await world.run('channel', 'set', 'lts', '1');
+  await world.vendor.build('2.0.0', ['gossip', 'raft', 'crdt']);
+  await world.vendor.build('1.0.1', ['merkle-tree', 'vector-clock']);
+  await world.run('publish', '--channel', 'beta', '--name', 'next');
+  await world.run('channel', 'set', 'stable', 'next', '--percent', '10');
+  await world.run('channel', 'pause', 'stable');
+  await world.vendor.build('2.0.1', ['gossip', 'raft']);
+  await world.vendor.build('1.0.1', ['crdt']);
+  await world.run('publish', 'gossip@2.0.1', 'raft@2.0.1', 'crdt@1.0.1');
+
+  await recall('raft@2.0.0', '--use', '2.0.1');
+  await recall('gossip@2.0.0');
+  await recall('crdt@2.0.0');
+  const fixed = 'crdt@1.0.1 gossip@2.0.1 merkle-tree@1.0.1 raft@2.0.1 vector-clock@1.0.1';
+  expect(await changesIn(world, 'beta')).toBe(fixed);
+  await world.run('publish', '--channel', 'beta');
+  expect(await changesIn(world, 'beta')).toBe(fixed);
+
+  // A version of the paused rollout itself may be the reason for the pause, so the vendor must name it.
+  await recall('merkle-tree@1.0.0');
+  await recall('vector-clock@1.0.0', '--use', '1.0.1');
+  expect([await changesIn(world, 'stable'), await changesIn(world, 'lts')]).toEqual([
+    'crdt@1.0.1 vector-clock@1.0.1',
+    'vector-clock@1.0.1',
+  ]);
+
+  await world.release('paxos', '1.1.0', 'paxos', '--channel', 'lts', '--name', 'one');
+  await world.release('paxos', '1.2.0', 'paxos', '--channel', 'lts');
+  await recall('paxos@1.2.0');
+  const { releases } = await world.run('release', 'list');
+  expect(releases.filter(({ name }: { name: string }) => name === 'one')).toHaveLength(1);
+  expect((await runCli(world.vendor, ['channel', 'list'])).stdout).toMatch(/lts: .*one/);
+});
+
 test('a named package takes the edits of manifests/ only with --with-settings', async () => {
   await using world = await World.create();
   await world.buildLedger('1.0.0', 'core', { burst: 1, obsolete: true });
@@ -95,7 +133,7 @@ test('a hotfix reaches both sides of a paused rollout, and the rollout continues
     expect.stringContaining('beta still has'),
   ]);
   expect(await changesIn(world, 'stable')).toBe('gossip@1.0.2 raft@1.0.1');
-  expect(await world.errorOf('promote')).toContain('no candidate');
+  expect(await world.errorOf('promote')).toContain('gossip@2.0.1 is being rolled out to stable');
 
   await world.release('raft', '1.0.2', 'raft', '--from', 'next');
   await world.run('channel', 'resume', 'stable');

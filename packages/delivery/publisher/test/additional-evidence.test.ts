@@ -30,11 +30,14 @@ function unmount({ workspace }: VendorBox, ...ids: readonly string[]): () => voi
   return () => paths.forEach((path) => renameSync(`${path}.away`, path));
 }
 
-test('only the QM tiers demand ML-DSA, and publish names the evidence that is not configured', async () => {
+test('only the QM tiers demand ML-DSA, and publish names the evidence that the sold tiers lack', async () => {
   const vendor = await open('built every tier');
   const anchor = currentAnchor(vendor.workspace);
+  expect((await runSigning(vendor, 'publish')).stderr).not.toMatch(/without a timestamp|HSM/);
+  for (const tier of ['advanced', 'qm-imperium'])
+    await runSigning(vendor, 'license', 'issue', '--customer', tier, '--tier', tier);
   const { stderr } = await runSigning(vendor, 'publish');
-  expect(stderr).toContain('advanced, qm-venture, qm-campaign, qm-imperium: packages are published without a timest');
+  expect(stderr).toContain('advanced, qm-imperium: packages are published without a timest');
   expect(stderr).toContain('qm-imperium: the package key is not in an HSM');
   expect(await admit(vendor, 'advanced', { anchor })).toMatchObject({ mlDsaKey: null });
   expect(await admit(vendor, 'qm-venture', { anchor })).toMatchObject({ mlDsaKey: 'plugins-ml-dsa-1' });

@@ -41,7 +41,7 @@ export async function checkSeed(seed: number, steps: number): Promise<void> {
         expect(after).toEqual(before);
       }
       for (const [name, channel] of Object.entries(after.channels)) {
-        if (isDeepStrictEqual(channel, before.channels[name]) && !/^(yank|keys|release)$/.test(args[0]!)) continue;
+        if (isDeepStrictEqual(channel, before.channels[name]) && !/^(recall|keys|release)$/.test(args[0]!)) continue;
         const { release, rollout } = channel;
         const tier = commands.pick(OBSERVED_TIERS);
         const host = world.host(licenses.get(tier));

@@ -61,14 +61,16 @@ export class Intent {
     }
   }
 
-  /** Outside `stable`, a replacement comes from the channel's own line, or is one that no release has had. */
+  /** Outside `stable`, a replacement is in the channel's line, is a later patch of such a version, or is unreleased. */
   #checkRecall({ args, before, after }: Step): void {
     const name = packageOf(args[1]!);
     const released = [...before.releases.keys()].map((release) => versionsIn(before, release)[name]);
     for (const [channel, old] of Object.entries(before.channels)) {
       const line = sidesOf(old).flatMap((release) => this.#lineOf(before, release));
       for (const version of sidesOf(after.channels[channel]!).flatMap((one) => versionsIn(after, one)[name] ?? [])) {
-        if (channel !== 'stable' && released.includes(version))
+        const minor = `${name}@${version.split('.', 2).join('.')}.`;
+        const isPatch = line.some((id) => id.startsWith(minor) && isLower(id.slice(name.length + 1), version));
+        if (channel !== 'stable' && released.includes(version) && !isPatch)
           expect(line, `a recall stays within the line of ${channel}`).toContain(`${name}@${version}`);
       }
       expect(after.channels[channel]!.rollout?.paused).toBe(old.rollout?.paused);

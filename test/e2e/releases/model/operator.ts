@@ -92,7 +92,8 @@ export class Operator {
     const intact = fromUtf8(this.#host.disk.readFile(seal, 1 << 20));
     this.#host.file(seal, '{}');
     await this.#host.run('upgrade', '--yes');
-    this.#host.file(seal, intact);
+    // The upgrade may have pruned the damaged generation.
+    if (this.#host.disk.stat(seal) !== null) this.#host.file(seal, intact);
     const { release } = await this.#host.ok('rollback', '--yes');
     expect(
       runs(seen, release) === runs(seen, this.#previous),

@@ -1,8 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { STABLE, type Catalog } from '@hypersync/manifest';
+import { STABLE, type Catalog, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy, unconfiguredEvidence } from '../additional-evidence/policy.ts';
 import { listBuilds, withTarball, type BuildFacts } from '../builds.ts';
+import { readRecords } from '../licenses/records.ts';
 import { checkChannel } from '../releases/channel-names.ts';
 import { tiersOf, type Draft } from '../releases/draft.ts';
 import { findChannel, refusal, requireRelease, stableRelease } from '../releases/history.ts';
@@ -26,11 +27,14 @@ import type { Workspace } from '../workspace.ts';
 import { catalogEntries } from './catalog-entries.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
 import { namedVersions } from './named-versions.ts';
-import { selectBuilds, requirePublishedVersion } from './package-names.ts';
+import { selectBuilds, requirePublishedVersion, shortId } from './package-names.ts';
 import { checkBuilds, withCheckedUpgrades } from './publish-checks.ts';
 import { withNamedRelease } from './publish-named.ts';
 import { checkFileNames, signVersion, unsignedVersion } from './sign-build.ts';
 import { publishTestPackage } from './test-package.ts';
+
+/** The most candidates that a message names. */
+const MAX_PASSED_OVER = 20;
 
 /** The options of {@link publish}. */
 export interface PublishOptions extends ChangeOptions {
@@ -126,7 +130,7 @@ export async function publish(
     draft = await withCheckedUpgrades(draft, before);
     if (options.required === true && stable !== null) draft = withRequiredRelease(draft, before, options);
     const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
-    for (const detail of unconfiguredEvidence(policy, stable === null ? [] : tiersOf(stable))) note(detail);
+    for (const detail of unconfiguredEvidence(policy, soldTiers(workspace, draft.state))) note(detail);
     return { ...draft, catalog, isRoutine: true };
   });
 }
@@ -224,11 +228,7 @@ export async function promote(
       what.packages.length === 0
         ? artifactsIn(before).filter(isStaged)
         : what.packages.map((id) => requirePublishedVersion(before, id));
-    if (wanted.length === 0) {
-      throw new HyperSyncError(codes.packageNotFound, 'There is no candidate to promote.', {
-        hint: 'Name a pre-release as name@version. Promote the release of a channel with hyper-publish channel set.',
-      });
-    }
+    if (wanted.length === 0) throw nothingToPromote(before);
     if (what.packages.length === 0 && findChannel(before, STABLE)?.rollout != null)
       throw refusal(
         `A release is being rolled out to ${STABLE}, so it takes only named packages.`,
@@ -244,6 +244,38 @@ export async function promote(
 
 function isStaged({ stage, channels, entry }: PublishedArtifact): boolean {
   return stage === 'candidate' && channels === undefined && !isPreRelease(entry.version);
+}
+
+/** Creates HS-1711, which says why `promote` passes over each candidate that `status` lists. */
+function nothingToPromote(state: CatalogState): HyperSyncError {
+  const candidates = artifactsIn(state).filter(({ stage }) => stage === 'candidate');
+  if (candidates.length === 0) {
+    return new HyperSyncError(codes.packageNotFound, 'There is no candidate to promote.', {
+      hint: 'Stage a version with hyper-publish publish --stage candidate.',
+    });
+  }
+  const rollouts = Object.entries(state.channels ?? {}).flatMap(([channel, { rollout }]) =>
+    rollout === null ? [] : [{ channel, packages: requireRelease(state, rollout.release).packages }],
+  );
+  const reasonOf = ({ entry: { name, version }, channels }: PublishedArtifact): string => {
+    const rollout = rollouts.find(({ packages }) => packages[name]?.[0] === version);
+    if (rollout !== undefined) return `is being rolled out to ${rollout.channel}`;
+    if (channels === undefined) return 'is a pre-release';
+    return channels.length > 0 ? `was released to ${channels.join(' and ')}` : `was released, and is not in ${STABLE}`;
+  };
+  const reasons = candidates.slice(-MAX_PASSED_OVER).map((one) => `${shortId(one.entry)} ${reasonOf(one)}`);
+  if (candidates.length > reasons.length) reasons.push(`status lists ${candidates.length - reasons.length} more`);
+  return new HyperSyncError(codes.packageNotFound, `Every candidate must be promoted by name: ${reasons.join('; ')}.`, {
+    hint: 'Name a version as name@version. Promote the release of a channel, or complete a rollout, with hyper-publish channel set.',
+  });
+}
+
+/** Lists the tiers of `stable` that the vendor has issued a license for. */
+function soldTiers(workspace: Workspace, state: CatalogState): readonly TierId[] {
+  const revoked = new Set(state.revokedSerials);
+  const licenses = readRecords(workspace).filter(({ terms }) => !revoked.has(terms.serial));
+  const sold = new Set(licenses.map(({ terms }) => terms.tier));
+  return tiersOf(stableRelease(state) ?? { manifests: {} }).filter((tier) => sold.has(tier));
 }
 
 /**

@@ -92,13 +92,17 @@ function withMembership(
   const { name, version } = artifact.entry;
   const [released] = record.packages[name] ?? [];
   const others = (artifact.channels ?? []).filter((other) => other !== channel);
-  if (version === released) {
-    if (isInChannel(artifact, channel)) return artifact;
-    return channel === STABLE ? { ...artifact, stage: 'stable' } : { ...artifact, channels: [...others, channel] };
-  }
+  if (version === released) return inChannel(artifact, channel);
   const isAhead = released === undefined || compareVersions(version, released) > 0;
   if (!isAhead || isYanked(state, name, version) || !isInChannel(artifact, channel)) return artifact;
   return { ...artifact, channels: others, stage: channel === STABLE ? 'candidate' : artifact.stage };
+}
+
+/** Returns a version that the next release of a channel may contain. */
+export function inChannel(artifact: PublishedArtifact, channel: string): PublishedArtifact {
+  if (isInChannel(artifact, channel)) return artifact;
+  const { channels = [] } = artifact;
+  return channel === STABLE ? { ...artifact, stage: 'stable' } : { ...artifact, channels: [...channels, channel] };
 }
 
 /** Records the catalog entry with which a version has reached all of `stable`. */

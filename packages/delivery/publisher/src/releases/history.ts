@@ -60,7 +60,9 @@ export function channelStatus(state: CatalogState, { release, rollout }: Channel
 export function namedRelease(state: CatalogState, release: number): NamedRelease {
   let record = requireRelease(state, release);
   if (record.name !== null) return { release, name: record.name };
-  while (record.name === null && record.parents?.[0] !== undefined) record = requireRelease(state, record.parents[0]);
+  const baseOf = ({ copyOf, parents }: ReleaseRecord): number | undefined => copyOf ?? parents?.[0];
+  for (let base = baseOf(record); record.name === null && base !== undefined; base = baseOf(record))
+    record = requireRelease(state, base);
   return record.name === null ? { release } : { release, basedOn: record.name };
 }
 

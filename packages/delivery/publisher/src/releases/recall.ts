@@ -3,7 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { MAX_NOTES_BYTES, releaseLabel, STABLE } from '@hypersync/manifest';
 import { shortId, type PackageVersion } from '../publication/package-names.ts';
-import { compareVersions, isYanked, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import {
+  artifactOf,
+  compareVersions,
+  isYanked,
+  withArtifact,
+  type CatalogState,
+  type PublishedArtifact,
+} from '../tree/catalog-state.ts';
+import { inChannel } from './advance-channel.ts';
 import { readLineup, readNotes, withChannel, withCopy, withRelease, withWarning, type Draft } from './draft.ts';
 import { releasesOf, requireRelease } from './history.ts';
 import { releaseLinesOf, ancestryOf, commonVersionParts, versionIn } from './release-lines/ancestry.ts';
@@ -33,6 +41,7 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
   const channels = Object.entries(start.state.channels ?? {}).sort(
     ([a], [b]) => Number(b === STABLE) - Number(a === STABLE),
   );
+  const replaced = new Map<string, number>();
   for (const [channel, old] of channels) {
     const release = successorOf({ channel, release: old.release });
     let { rollout } = old;
@@ -42,6 +51,7 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
         rollout = { ...rollout, release: next, earlier: [...rollout.earlier, rollout.release] };
     }
     draft = withChannel(draft, channel, { release, rollout });
+    if (release !== old.release) replaced.set(channel, release);
   }
   for (const { release, install } of releaseLinesOf(start.state).steps) {
     const successor = successorOf({ channel: null, release: install, earlier: [release] });
@@ -50,6 +60,12 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
       const lost = `The required release ${release} no longer has ${shortId(recalled.entry)}.`;
       draft = withWarning(draft, `${lost} If that version was its purpose, publish the fix with --required.`);
     }
+  }
+  // A fix from a rollout now belongs to the channel, whose next release must keep it.
+  for (const [channel, release] of replaced) {
+    const { name } = recalled.entry;
+    const fix = artifactOf(draft.state, name, versionIn(requireRelease(draft.state, release), name) ?? '');
+    draft = { ...draft, state: withArtifact(draft.state, inChannel(fix, channel)) };
   }
   return [...unreplaced(draft.state, recalled), ...unusedAdvice(start.state, draft.state, recalled)].reduce(
     withWarning,
@@ -112,7 +128,7 @@ function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly
 
 /**
  * Adds a release that differs from the pointer's release by one version. If an earlier release has the same contents,
- * the new release is marked as its copy.
+ * the new release is marked as its copy. It has no name, because a name stands for one release.
  */
 function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArtifact): Draft {
   const { name, version } = replacement.entry;
@@ -123,12 +139,12 @@ function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArt
       .map(([id, [listed]]) => `${id}@${listed}`)
       .sort();
   const wanted = versions({ ...old.packages, [name]: [version, 'core'] });
-  // A release of its own release line is preferred, because a copy also takes the name.
+  // A release of its own release line is preferred, because a copy also takes the notes.
   const same = [...(draft.state.releases ?? []), ...ancestryOf(draft.state, old.number)].findLast(
     (record) => record.packages[name]?.[0] === version && isDeepStrictEqual(versions(record.packages), wanted),
   );
   if (same !== undefined && same.ownTiers === lineup.ownTiers && isSameLineup(readLineup(draft, same), lineup))
-    return withCopy(draft, same, old.number);
+    return withCopy(draft, { ...same, name: null }, old.number);
   const heading = `This release replaces release ${releaseLabel(old)}. It has ${name} ${version} instead of ${old.packages[name]?.[0]}.`;
   const inherited = readNotes(draft, old);
   const text = inherited === null ? heading : `${heading}\n\n${JSON.parse(fromUtf8(inherited)) as string}`;

@@ -1,18 +1,21 @@
-/** @file Chooses the version that replaces a recalled one. It stays within the release line of the release. */
-import { STABLE } from '@hypersync/manifest';
+/** @file Chooses the version that replaces a recalled one. It is from the release line, or a fix of a version in it. */
+import { interfaceAccepts, STABLE } from '@hypersync/manifest';
 import {
+  artifactOf,
   bestVersion,
   compareVersions,
   isInChannel,
+  isPreRelease,
   isYanked,
   type CatalogState,
   type PublishedArtifact,
 } from '../../tree/catalog-state.ts';
+import { RUNTIME } from '../../tree/tier-contents.ts';
 import { readLineup, type Draft } from '../draft.ts';
 import { findChannel, requireRelease } from '../history.ts';
 import type { Lineup } from '../lineup.ts';
 import type { ReleaseRecord } from '../records.ts';
-import { ancestryOf, commonVersionParts, isReleased, versionIn } from './ancestry.ts';
+import { ancestryOf, commonVersionParts, versionIn } from './ancestry.ts';
 import { entryInReleaseLine, NOTHING_OPEN } from './line-entry.ts';
 
 /** Something that points to a release: a channel, its rollout or a required step. */
@@ -35,25 +38,85 @@ export function replacementFor(
   if (current === undefined) return null;
   const line = new Set(releasesInReleaseLine(state, pointer).map((record) => versionIn(record, name)));
   const own = new Set(pointer.earlier?.map((number) => versionIn(requireRelease(state, number), name)));
-  const advised = state.yanked.find((yank) => yank.package === name && yank.version === current)?.replacement;
+  const isRecalled = current === version && isYanked(state, name, version);
+  const isFix = isRecalled ? fixTest(state, pointer, recalled, line) : () => false;
+  const released = new Set(state.releases?.map((record) => versionIn(record, name)));
   const isInReleaseLine = (other: string): boolean => {
     if (pointer.channel === STABLE || line.has(other)) return true;
-    if (other === advised) return commonVersionParts(other, current) === 2;
     // The history of a tree that release 0.1.0 or 0.2.0 began does not list its early versions.
-    return !isReleased(state, name, other) && compareVersions(other, current) < 0;
+    return !released.has(other) && compareVersions(other, current) < 0;
   };
   const best = bestVersion(state, name, (artifact) => {
     const other = artifact.entry.version;
     if (other === current) return true;
-    const isUsable =
-      artifact.facts.kind === 'runtime'
-        ? isAllOfStable(pointer) || artifact.stableOnly !== true
-        : artifact.placement !== undefined || line.has(other);
-    return isUsable && (own.has(other) || (isInChannel(artifact, pointer.channel ?? STABLE) && isInReleaseLine(other)));
+    const isOffered = isInChannel(artifact, pointer.channel ?? STABLE) && isInReleaseLine(other);
+    if (!own.has(other) && !isOffered && !isFix(artifact)) return false;
+    return artifact.facts.kind === 'runtime'
+      ? isAllOfStable(pointer) || artifact.stableOnly !== true
+      : line.has(other) || artifact.placement !== undefined;
   });
   if (best === null || best.entry.version === current) return null;
-  const isWithdrawn = current === version && isYanked(state, name, version);
-  return isWithdrawn || best.entry.version === version ? best : null;
+  return isRecalled || best.entry.version === version ? best : null;
+}
+
+/**
+ * Returns a test for the fixes that a pointer may take from outside its release line, so that a recall never goes back
+ * past one. Such a fix was published to the channel or to `stable`, to all hosts or in an open rollout. It is a later
+ * patch of a version in the line, or it is the version that the recall recommends.
+ */
+function fixTest(
+  state: CatalogState,
+  pointer: Pointer,
+  { entry: { name, version: current } }: PublishedArtifact,
+  line: ReadonlySet<string | undefined>,
+): (artifact: PublishedArtifact) => boolean {
+  const advised = state.yanked.find((yank) => yank.package === name && yank.version === current)?.replacement;
+  const channel = pointer.channel ?? STABLE;
+  const rolling = [STABLE, channel].flatMap((one) => rollingVersions(state, one, name, advised));
+  const isOwnRollout = pointer.channel !== null && rollingVersions(state, channel, name, advised).includes(advised);
+  // The lowest version of the line, by its major and minor number.
+  const lowest = new Map<string, string>();
+  const minorOf = (version: string): string => version.split('.', 2).join('.');
+  const versions = [...line].filter((one) => one !== undefined).sort(compareVersions);
+  for (const version of versions.toReversed()) lowest.set(minorOf(version), version);
+  return (artifact) => {
+    const { version } = artifact.entry;
+    if (!isInChannel(artifact, channel) && !rolling.includes(version)) return false;
+    const isLaterPatch =
+      !isPreRelease(version) && compareVersions(version, lowest.get(minorOf(version)) ?? version) > 0;
+    const isAdvised = version === advised && (isOwnRollout || commonVersionParts(version, current) === 2);
+    return (isLaterPatch || isAdvised) && fitsRelease(state, requireRelease(state, pointer.release), artifact);
+  };
+}
+
+/**
+ * Lists a package's versions in a channel's open rollout. The version with which a paused rollout began may be the
+ * reason for the pause, so it counts only if the vendor recommends it. Its hotfixes always count.
+ */
+function rollingVersions(
+  state: CatalogState,
+  channel: string,
+  name: string,
+  advised: string | null | undefined,
+): readonly (string | null | undefined)[] {
+  const rollout = findChannel(state, channel)?.rollout;
+  if (rollout == null) return [];
+  const versions = [...rollout.earlier, rollout.release].map((one) => versionIn(requireRelease(state, one), name));
+  return versions.filter((one) => one !== undefined && (!rollout.paused || one !== versions[0] || one === advised));
+}
+
+/** Whether the runtime of a release could still load its plugins if the release had this version. */
+function fitsRelease(state: CatalogState, { packages }: ReleaseRecord, artifact: PublishedArtifact): boolean {
+  const factsOf = (name: string) => artifactOf(state, name, packages[name]?.[0] ?? '').facts;
+  const { facts } = artifact;
+  const [runtime, plugins] =
+    facts.kind === 'runtime' ? [facts, Object.keys(packages).map(factsOf)] : [factsOf(RUNTIME), [facts]];
+  return plugins.every(
+    (plugin) =>
+      runtime.kind !== 'runtime' ||
+      plugin.kind !== 'plugin' ||
+      interfaceAccepts(runtime.interfaceRange, plugin.interfaceVersion),
+  );
 }
 
 /**
