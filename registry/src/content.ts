@@ -16,6 +16,7 @@ export type Caching =
 export interface Redirect {
   readonly location: string;
   readonly size: number;
+  readonly etag: string;
 }
 
 /** What the registry serves for a resource, before conditional requests, ranges and compression are applied. */
@@ -44,8 +45,8 @@ export function bytesContent(bytes: Uint8Array, type: string, caching: Caching):
 
 /** Returns a tarball as content, or as a redirect if the tarball is in object storage. */
 export async function tarballContent(body: Tarball): Promise<Content | Redirect> {
-  if ('signedUrl' in body) return { location: await body.signedUrl(), size: body.size };
   const etag = `sha512-${body.sha512.slice(0, 64)}`;
+  if ('signedUrl' in body) return { location: await body.signedUrl(), size: body.size, etag };
   return { type: 'application/octet-stream', caching: 'private-for-ever', etag, body, negotiated: false };
 }
 

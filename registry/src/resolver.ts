@@ -1,10 +1,11 @@
-import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { LRUCache } from 'lru-cache';
 import { isSuccessorPath, tierCovers, yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
 import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
+import { advisoriesFor, type AuditedVersions } from './http/audit.ts';
 import { resolveInstaller, resolveInstallScript } from './install-routes.ts';
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { resolveMetadataPackage } from './metadata-routes.ts';
@@ -22,6 +23,10 @@ export interface ResourceRequest {
   readonly identity: Identity;
   /** Whether the client requested npm's abbreviated packument. */
   readonly abbreviated: boolean;
+  /** Whether the client keeps its password to itself until it gets a 401. */
+  readonly awaitsChallenge?: boolean;
+  /** The body of an audit request. */
+  readonly audited?: AuditedVersions | undefined;
 }
 
 /** The caches that outlive a snapshot of the tree. */
@@ -38,6 +43,10 @@ export interface Resolver {
 const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
 const PACKUMENT_CACHE_BYTES = 64 * 1024 * 1024;
 
+/** The resources whose content depends on the caller's tier. */
+const LISTS: ReadonlySet<Resource['kind']> = new Set(['packument', 'dist-tags', 'version', 'search']);
+const CHALLENGE = 'A proxy must send a license as its password. Without a license, add /tiers/core/ to its URL.';
+
 /** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
 export function createResolver(tree: Tree, caches: Caches, origin: string): Resolver {
   const rendered = new LRUCache<string, Content>({ maxSize: PACKUMENT_CACHE_BYTES });
@@ -46,11 +55,16 @@ export function createResolver(tree: Tree, caches: Caches, origin: string): Reso
   const successors = async (): Promise<ReadonlySet<string>> => (served ??= await servedSuccessors(tree));
   const context: Context = { ...caches, tree, origin, rendered, byBase, successors };
   return {
-    async resolve({ address, identity, abbreviated }) {
+    async resolve({ address, identity, abbreviated, awaitsChallenge = false, audited }) {
       const { resource, view, query } = address;
       const name = nameIn(context, resource);
       const needed = neededBy(tree, resource, name);
       const tier = admit(identityFor(tree, identity, { resource, name, needed }), needed, view);
+      // Such a client would be given CORE's lists of versions, whatever license it has.
+      if (awaitsChallenge && identity.kind === 'anonymous' && view === null && LISTS.has(resource.kind))
+        throw new HyperSyncError(codes.licenseRequired, CHALLENGE);
+      if (audited !== undefined)
+        return jsonContent(advisoriesFor(tree, view ?? tier, audited, origin), 'private-revalidate');
       try {
         if (name === METADATA_PACKAGE) return await resolveMetadataPackage(context, resource, { tier, view });
         // A tier view hides packages outside its tier, even if the license covers them.
@@ -107,6 +121,7 @@ async function resolveAdmitted(
       return resolveInstallScript(context);
     case 'installer':
       return resolveInstaller(context, resource);
+    case 'audit':
     case 'unknown':
       return throwNotFound();
   }
@@ -141,6 +156,7 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
     case 'tuf-metadata':
       return 'open';
     case 'search':
+    case 'audit':
     case 'whoami':
       return 'core';
     case 'tuf-target':

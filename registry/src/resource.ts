@@ -2,7 +2,7 @@ import { BUNDLE_KINDS, TIERS, type BundleKind, type TierId } from '@hypersync/ma
 
 /** The resource that a URL refers to, before any existence or access check. */
 export type Resource =
-  | { readonly kind: 'ping' | 'whoami' | 'keys' | 'search' | 'install-script' | 'unknown' }
+  | { readonly kind: 'ping' | 'whoami' | 'keys' | 'search' | 'audit' | 'install-script' | 'unknown' }
   /** Without a digest, it is the platform's current installer. */
   | { readonly kind: 'installer'; readonly platform: string; readonly sha512: string | null }
   | { readonly kind: 'packument' | 'dist-tags'; readonly name: string }
@@ -38,6 +38,7 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
   [/^-\/whoami$/, () => ({ kind: 'whoami' })],
   [/^-\/npm\/v1\/keys$/, () => ({ kind: 'keys' })],
   [/^-\/v1\/search$/, () => ({ kind: 'search' })],
+  [/^-\/npm\/v1\/security\/advisories\/bulk$/, () => ({ kind: 'audit' })],
   [/^install\.sh$/, () => ({ kind: 'install-script' })],
   [new RegExp(`^${INSTALLER}$`), ([platform = '']) => ({ kind: 'installer', platform, sha512: null })],
   [

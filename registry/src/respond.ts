@@ -6,12 +6,13 @@ import { sizeOf, type Content, type Caching, type Redirect } from './content.ts'
 /** An HTTP response. */
 export interface Reply {
   readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly headers: Readonly<Record<string, string | string[]>>;
   readonly body: Uint8Array | Readable | null;
 }
 
-/** The request headers that affect a response. */
+/** The parts of a request that affect a response. */
 export interface Conditions {
+  readonly method: string;
   readonly ifNoneMatch: string | undefined;
   readonly acceptEncoding: string | undefined;
   readonly range: string | undefined;
@@ -36,15 +37,17 @@ const SECURITY_HEADERS = {
   'strict-transport-security': `max-age=${YEAR}`,
 } as const;
 
+/**
+ * Nexus reads only the first scheme of each header, and answers only Basic. Basic comes first in case a gateway joins
+ * the headers.
+ */
+const CHALLENGES = ['Basic realm="hypersync"', 'Bearer realm="hypersync"'];
+
 const compressed = new WeakMap<Uint8Array, Uint8Array>();
 
 /** Builds the HTTP response, handling conditional requests, a single byte range, and gzip for packuments. */
 export function replyTo(content: Content | Redirect, conditions: Conditions): Reply {
-  if ('location' in content) {
-    // The URL admits anyone until it expires, so no cache may keep it.
-    const headers = { location: content.location, 'cache-control': 'no-store', 'content-length': '0' };
-    return { status: 307, headers: { ...SECURITY_HEADERS, ...headers }, body: null };
-  }
+  if ('location' in content) return redirectReply(content, conditions);
   const gzip = content.negotiated && 'bytes' in content.body && /\bgzip\b/.test(conditions.acceptEncoding ?? '');
   const etag = `"${content.etag}${gzip ? '-gzip' : ''}"`;
   const headers: Record<string, string> = {
@@ -65,6 +68,15 @@ export function replyTo(content: Content | Redirect, conditions: Conditions): Re
     headers: { ...headers, 'content-encoding': 'gzip', 'content-length': String(packed.length) },
     body: packed,
   };
+}
+
+function redirectReply({ location, size, etag }: Redirect, { method }: Conditions): Reply {
+  // The URL admits anyone until it expires, so no cache may keep it.
+  const common = { ...SECURITY_HEADERS, 'cache-control': 'no-store' };
+  if (method !== 'HEAD') return { status: 307, headers: { ...common, location, 'content-length': '0' }, body: null };
+  // S3 refuses HEAD at a URL that is signed for GET, and Artifactory asks with HEAD before each download.
+  const file = { etag: `"${etag}"`, 'content-type': 'application/octet-stream', 'content-length': String(size) };
+  return { status: 200, headers: { ...common, ...file }, body: null };
 }
 
 /** Builds a response that no cache may store. */
@@ -148,7 +160,7 @@ export function problemReply(thrown: unknown): Reply {
       'content-length': String(bytes.length),
       'cache-control': 'no-store',
       vary: 'Authorization',
-      ...(http === 401 ? { 'www-authenticate': 'Bearer realm="hypersync", Basic realm="hypersync"' } : {}),
+      ...(http === 401 ? { 'www-authenticate': CHALLENGES } : {}),
       ...(http === 429 ? { 'retry-after': String(error.details['retryAfter']) } : {}),
       ...(http === 405 ? { allow: 'GET, HEAD', connection: 'close' } : {}),
     },

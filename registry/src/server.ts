@@ -6,6 +6,7 @@ import type { StoreOptions } from '@hypersync/object-store';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { sizeOf } from './content.ts';
+import { readAuditRequest } from './http/audit.ts';
 import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
 import { UsageMetrics } from './http/usage-metrics.ts';
 import { createLiveTree, folderSource, type LiveTree } from './live-tree.ts';
@@ -177,8 +178,10 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
   let code: string | null = null;
   let response: Reply;
   try {
-    if (method !== 'GET' && method !== 'HEAD' && intake === null)
-      throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
+    const isAudit = method === 'POST' && address.resource.kind === 'audit';
+    if (method !== 'GET' && method !== 'HEAD' && intake === null && !isAudit) throw unsupported(method, path);
+    // A refused body is not read, so the connection cannot be used again.
+    if (method === 'POST') void reply.header('connection', 'close');
     const state = await live.current();
     if (probe !== undefined) response = await monitoring[probe](address.query.has('strict'));
     else {
@@ -188,8 +191,6 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
         if (identity.kind === 'refused') customer = identity.ended?.at(-1)?.customer ?? null;
         response = await serveResource(request, state.resolver, { address, identity, customer }, deps);
       } else {
-        // A refused body is not read, so the connection cannot be used again.
-        void reply.header('connection', 'close');
         await intake(request.raw, identity);
         response = NO_CONTENT;
       }
@@ -210,16 +211,26 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
   await reply.send(method === 'HEAD' ? undefined : (response.body ?? undefined));
 }
 
+function unsupported(method: string, path: string): HyperSyncError {
+  if (!path.includes('/-/npm/v1/security/'))
+    return new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
+  return new HyperSyncError(codes.registryReadOnly, 'This registry answers only bulk audit requests.', {
+    hint: 'Run npm audit with npm 7 or later.',
+  });
+}
+
 /** Applies the customer's rate limit, resolves the resource and counts a download. */
 async function serveResource(
   request: FastifyRequest,
   resolver: Resolver,
-  { address, identity, customer }: Omit<ResourceRequest, 'abbreviated'> & { readonly customer: string | null },
+  { address, identity, customer }: Pick<ResourceRequest, 'address' | 'identity'> & { readonly customer: string | null },
   { limits, usage }: HandlerDeps,
 ): Promise<Reply> {
   if (customer !== null) limits.take(customer);
   const abbreviated = (request.headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
-  const content = await resolver.resolve({ address, identity, abbreviated });
+  const awaitsChallenge = request.headers['user-agent']?.startsWith('Nexus/') === true;
+  const audited = request.method === 'POST' ? await readAuditRequest(request.raw) : undefined;
+  const content = await resolver.resolve({ address, identity, abbreviated, awaitsChallenge, audited });
   const response = replyTo(content, conditionsOf(request));
   if (address.resource.kind === 'tarball' && request.method === 'GET' && isDownload(response))
     usage.downloaded(customer, address.resource.name, sizeOf(content));
@@ -229,8 +240,9 @@ async function serveResource(
 /** Whether a response counts as a download. A range request only resumes one, and a revalidation transfers nothing. */
 const isDownload = ({ status }: Reply): boolean => status === 200 || status === 307;
 
-function conditionsOf({ headers }: FastifyRequest): Conditions {
+function conditionsOf({ method, headers }: FastifyRequest): Conditions {
   return {
+    method,
     ifNoneMatch: headers['if-none-match'],
     acceptEncoding: headers['accept-encoding']?.toString(),
     range: headers.range,

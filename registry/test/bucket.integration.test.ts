@@ -8,6 +8,7 @@ import { writeVendorTree } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { refuse, relay, startProxy } from '../../packages/delivery/object-store/test/proxy.ts';
 import { startAzurite, startSeaweed, type StoreServer } from '../../packages/delivery/object-store/test/servers.ts';
+import { artifactory } from '../../test/clients/proxy-stand-ins.ts';
 import { IS_LONG } from '../../test/strict.ts';
 import { createRegistryServer, runProgram } from '../src/index.ts';
 import { makeTree, vendorWithRevokedLicense } from './fixture.ts';
@@ -65,6 +66,14 @@ describe.each([
     expect(sha512Hex(bytes)).toBe((await readVersion(store)).files.get(`packages${RAFT}`)!.sha512);
     expect((await fetch(signed.split('?')[0]!)).ok).toBe(false);
     await expect.poll(async () => (await fetch(signed)).status, { interval: 500 }).toBe(403);
+  });
+
+  it('serves a tarball to a proxy that asks with HEAD first, as Artifactory does', async () => {
+    const { serve, headers, store } = await uploaded();
+    const url = await serve();
+    const { status, body } = await artifactory(headers.authorization.replace('Bearer ', ''))(url + RAFT);
+    expect([status, sha512Hex(body)]).toEqual([200, (await readVersion(store)).files.get(`packages${RAFT}`)!.sha512]);
+    expect((await fetch(url + RAFT, { method: 'HEAD' })).status).toBe(401);
   });
 
   // The remaining tests need nothing from a store beyond its contract, which object-store checks for each driver.

@@ -3,6 +3,7 @@ import { parseAddress } from '@hypersync/registry-client';
 import { fileMetadataStore } from '@hypersync/store';
 import { OFFLINE_PERMIT, openTrustedCatalog, type MetadataStore, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
+import { knownAddress, openAtCurrentAddress, type OpenedCatalog } from '../sources/moved-registry.ts';
 import { closeRegistries, openRegistries } from '../sources/registries.ts';
 import { noteRefresh } from '../sources/revocations.ts';
 
@@ -32,12 +33,26 @@ export async function withRefreshedCatalog<T>(
   { readOnly = false }: { readonly readOnly?: boolean } = {},
 ): Promise<T> {
   const { environment, settings, store, report } = context;
-  const anchor = anchorOf(context);
-  const address = settings.registry ?? anchor.registry;
+  const address = settings.registry ?? anchorOf(context).registry;
   // The address is printed, so one that contains credentials must be refused first.
   parseAddress(address);
-  const message = `Reading the signed catalog from ${settings.offline ?? address}`;
+  const message = `Reading the signed catalog from ${settings.offline ?? knownAddress(context, address)}`;
   report.progress({ event: 'phase', phase: 'catalog', message });
+  const trust = fileMetadataStore(`${store.root}/trust`, environment.fs);
+  const metadata = readOnly ? withChangesInMemory(trust) : trust;
+  const { registries, catalog } = await openAtCurrentAddress(context, { address, metadata }, (at) =>
+    openPublicCatalog(context, at, metadata),
+  );
+  try {
+    if (!readOnly) await noteRefresh(context, catalog);
+    return await use(catalog);
+  } finally {
+    await closeRegistries(registries);
+  }
+}
+
+async function openPublicCatalog(context: Context, address: string, store: MetadataStore): Promise<OpenedCatalog> {
+  const { environment, settings } = context;
   const registries = await openRegistries(context, {
     address,
     token: null,
@@ -47,18 +62,17 @@ export async function withRefreshedCatalog<T>(
   try {
     const fetch = (path: string, maxBytes: number): Promise<Uint8Array | null> =>
       registries.open.metadata(path, maxBytes);
-    const trust = fileMetadataStore(`${store.root}/trust`, environment.fs);
     const catalog = await openTrustedCatalog({
-      anchor,
+      anchor: anchorOf(context),
       source: { fetch },
-      store: readOnly ? withChangesInMemory(trust) : trust,
+      store,
       clock: environment.clock,
       // A permit from a registry would let it freeze this host, so only a bundle is asked for one.
       offlinePermit: settings.offline === null ? null : await fetch(OFFLINE_PERMIT, LIMITS.tufTimestampBytes),
     });
-    if (!readOnly) await noteRefresh(context, catalog);
-    return await use(catalog);
-  } finally {
+    return { registries, catalog };
+  } catch (thrown) {
     await closeRegistries(registries);
+    throw thrown;
   }
 }

@@ -3,6 +3,7 @@ import type { HostReport } from '@hypersync/base/host-report';
 import { parseCertificates, parseSecret, readSecretFile, secretOf, type Secret } from '@hypersync/registry-client';
 import { anchorOf, type Context } from '../context.ts';
 import { readInput } from '../input-file.ts';
+import { knownAddress } from '../sources/moved-registry.ts';
 import { abortableLookup } from './abortable-lookup.ts';
 import { reportText } from './host-report.ts';
 import { ReportState, type Consent } from './report-state.ts';
@@ -12,7 +13,7 @@ const DEADLINE_MS = 1500;
 
 /** Returns the URL of the registry that receives the reports. */
 export function destinationOf(context: Context, consent: Consent | null): string {
-  return consent?.to ?? anchorOf(context).registry;
+  return knownAddress(context, consent?.to ?? anchorOf(context).registry);
 }
 
 /** Returns a report's digest, which shows whether the report has changed since the last delivery. */

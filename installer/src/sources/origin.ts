@@ -27,8 +27,9 @@ import { AFTER_TRIAL, downgradeAdvice, RENEW_OR_REPLACE, verifyWithAdvice } from
 import { FREE_TIER, activeManifest, installedTier, licenseAction } from '../installed.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
 import { completeCommands } from '../suggest.ts';
+import { knownAddress, openAtCurrentAddress, type OpenedCatalog } from './moved-registry.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
-import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
+import { closeRegistries, openRegistries, registryFor, type RegistryKind } from './registries.ts';
 import {
   chooseLicense,
   describeReplacement,
@@ -164,11 +165,13 @@ export async function openSession(
   if (settings.offline === null || settings.registry !== null) parseAddress(address);
   const asked =
     settings.offline === null
-      ? `Fetching the signed catalog from ${address}`
+      ? `Fetching the signed catalog from ${knownAddress(context, address)}`
       : `Reading the signed catalog from ${settings.offline}`;
   report.progress({ event: 'phase', phase: 'catalog', message: asked });
   const { metadata, flush } = record === null ? metadataStore(context) : temporaryMetadataStore();
-  const { registries, catalog } = await openCatalog(context, { anchor, address, tier, token, metadata, record });
+  const { registries, catalog } = await openAtCurrentAddress(context, { address, metadata }, (at) =>
+    openCatalog(context, { anchor, address: at, tier, token, metadata, record }),
+  );
   try {
     if (record === null) await noteRefresh(context, catalog);
     const source = sourceOf(catalog);
@@ -237,7 +240,7 @@ async function openCatalog(
     readonly metadata: MetadataStore;
     readonly record: Recorder | null;
   },
-): Promise<{ readonly registries: Registries; readonly catalog: TrustedCatalog }> {
+): Promise<OpenedCatalog> {
   const { environment, settings } = context;
   const { anchor, address, tier, token, metadata, record } = from;
   const assumed = settings.offline === null && settings.registry === null && settings.registryKind === 'auto';

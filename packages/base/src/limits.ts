@@ -23,6 +23,8 @@ export const LIMITS = {
   tufListed: 256,
   bundleBytes: 128 * KIB,
   packumentBytes: 4 * MIB,
+  /** The packages of a project, as `npm audit` sends them to a registry. */
+  auditRequestBytes: 1 * MIB,
   tarballBytes: 32 * MIB,
   /** An object store: a tree's head, one of its files or its index, any other response, and the pages of a listing. */
   storedHeadBytes: 4 * KIB,

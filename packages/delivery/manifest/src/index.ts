@@ -155,3 +155,9 @@ export {
   type InstallerDownload,
   type InstallScript,
 } from './install-script.ts';
+export {
+  currentAddress,
+  parseRegistryAddress,
+  REGISTRY_ADDRESS_TARGET,
+  type RegistryAddress,
+} from './registry-address.ts';

@@ -21,7 +21,7 @@ export const METADATA_PACKAGE = '@hypersync/metadata';
 const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*; q=0.1';
 const DIGEST = /\/([0-9a-f]{32})[0-9a-f]{96}\.([^/]+)$/;
 const TIER_MANIFEST = /^targets\/([a-z-]+)\/[0-9a-f]{128}\.manifest\.json$/;
-const MIRROR_HINT = `If this is a mirror, check that it forwards the @hypersync scope to the vendor's registry with a current license for this tier, and that its cache is fresh.`;
+const MIRROR_HINT = `If this is a mirror, check that it forwards the @hypersync scope to the vendor's registry with a current license for this tier, and that its cache is fresh. Nexus keeps metadata for 24 hours by default.`;
 
 /**
  * Creates a client for a standard npm registry. The registry is untrusted: callers verify TUF metadata by signature,

@@ -40,7 +40,7 @@ export const REGISTRY_ERRORS = {
   'HS-1806': {
     title: 'Registry is read-only',
     cause:
-      'This server accepts only GET and HEAD, and the reports of hosts if the vendor collects them. It has no signing keys, so nothing can be published through it.',
+      'This server accepts only GET and HEAD, npm audit, and the reports of hosts if the vendor collects them. It has no signing keys, so nothing can be published through it.',
     hint: 'Publish to the registry tree with hyper-publish publish. The server picks up the change automatically.',
     exit: 64,
     http: 405,
@@ -125,6 +125,13 @@ export const REGISTRY_ERRORS = {
     exit: 75,
     http: 429,
   },
+  'HS-1817': {
+    title: 'Audit request rejected',
+    cause: 'The body of a request for advisories is too large, or is not what npm audit sends.',
+    hint: 'Run npm audit with npm 7 or later.',
+    exit: 65,
+    http: 400,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -145,5 +152,6 @@ export const REGISTRY_CODES = {
   reportStorageFailed: 'HS-1814',
   reportRejected: 'HS-1815',
   reportQuotaExceeded: 'HS-1816',
+  auditRejected: 'HS-1817',
   customerRateLimited: 'HS-1830',
 } as const satisfies Record<string, keyof typeof REGISTRY_ERRORS>;

@@ -18,6 +18,7 @@ const COMMANDS = [
   'license revoke',
   'keys rotate',
   'installer publish',
+  'registry move',
   'bundle',
   'recover',
 ];

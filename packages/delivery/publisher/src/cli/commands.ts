@@ -1,5 +1,6 @@
 import { completionScript } from '@hypersync/base/completion';
 import type { Command } from 'commander';
+import { addRegistryCommands } from '../address/commands.ts';
 import { addTreeCommands } from '../bucket/commands.ts';
 import { addSdkCommands } from '../sdk/commands.ts';
 import { addFleetCommands } from '../fleet/commands.ts';
@@ -30,6 +31,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addKeyCommands(program, add);
   addSigstoreCommands(program, add);
   addTreeCommands(program, add);
+  addRegistryCommands(program, add);
   addRecoverCommand(program, add);
   addStatusCommand(program, add);
   add(

@@ -4,6 +4,7 @@ import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex 
 import { pathExists } from '@hypersync/base/platform';
 import { loadCatalog, RELEASE_PATHS, TIERS, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
+import { checkAddress } from '../address/signed-address.ts';
 import { readBucketLocation } from '../bucket/location.ts';
 import type { Bucket } from '../bucket/working-copy.ts';
 import { withEvidence } from '../additional-evidence/update.ts';
@@ -166,7 +167,9 @@ function checkContinuity(workspace: Workspace, change: CatalogChange, context: C
   if (change.signed !== undefined) return;
   if (!context.dryRun)
     checkKeysMatchTree(workspace, context.keyring.records, { ...context, state: context.draft.state });
-  if (change.isMetadataRenewal !== true) checkLostVersions(workspace, change.state);
+  if (change.isMetadataRenewal === true) return;
+  checkLostVersions(workspace, change.state);
+  checkAddress(workspace, change.state);
 }
 
 /**

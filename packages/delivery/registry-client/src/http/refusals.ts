@@ -37,6 +37,15 @@ const FROM_OTHER_SERVERS: Readonly<Record<number, Meaning>> = {
   ],
 };
 
+/** A HyperSync registry at the end of a redirect to another origin has not been sent any credential. */
+const AFTER_REDIRECT: Readonly<Record<number, Meaning>> = {
+  401: [
+    codes.registryUnauthorized,
+    'was reached through a redirect, and therefore without the license',
+    'A license is sent only to an address that you name or that the vendor has signed. Ask the vendor to sign the new address, or name it with --registry.',
+  ],
+};
+
 const isBusy = (status: number): boolean => (status >= 500 && status !== 501) || [408, 425, 429].includes(status);
 
 /** Converts an HTTP error response to a HyperSyncError. It quotes the server's message, sanitized and truncated. */
@@ -48,7 +57,8 @@ export function refusalOf(refusal: Refusal): HyperSyncError {
   const otherwise: Meaning = isBusy(status)
     ? [codes.registryServerError, 'is temporarily unavailable']
     : [codes.unexpectedResponse, 'returned an unexpected status'];
-  const [code, words, hint] = (isOurs ? undefined : FROM_OTHER_SERVERS[status]) ?? BY_STATUS[status] ?? otherwise;
+  const special = isOurs ? (refusal.foreign ? AFTER_REDIRECT : {}) : FROM_OTHER_SERVERS;
+  const [code, words, hint] = special[status] ?? BY_STATUS[status] ?? otherwise;
   const where = displayUrl(url);
   const tail = reported?.detail === undefined ? '' : ` The server reported: ${reported.detail}`;
   return new HyperSyncError(code, `${url.host} ${words} (${status} for ${where}).${tail}`, {
