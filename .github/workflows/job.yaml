@@ -25,12 +25,12 @@ jobs:
       # The test hosts and containers keep their overlays in /tmp, which therefore must not be on the container's own overlay.
       options: --privileged --init --volume /tmp
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The compatibility suite builds the released commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Let the tests' Docker engines and kubelet limit their containers

@@ -72,3 +72,15 @@ describe('a scheduled job', () => {
     expect(lines.at(-1)).toBe('To repeat this run: HYPERSYNC_FIRST_SEED=7 .ci/run samples');
   });
 });
+
+it('the workflows use no version of an action that needs Node.js 20, which GitHub’s runners have dropped', () => {
+  const first: Record<string, number> = {
+    'actions/checkout': 5,
+    'actions/setup-node': 5,
+    'mamba-org/setup-micromamba': 3,
+  };
+  const text = ['ci', 'job', 'scheduled'].map((name) => read(`.github/workflows/${name}.yaml`)).join('');
+  const used = [...text.matchAll(/uses: ([\w/-]+)@v(\d+)/g)];
+  expect(used.length).toBeGreaterThan(0);
+  expect(used.filter(([, name, major]) => !(Number(major) >= first[name!]!)).map(([line]) => line)).toEqual([]);
+});

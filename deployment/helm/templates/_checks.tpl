@@ -18,7 +18,7 @@
 {{- $isEncrypted := regexMatch "^(https://.|http://(localhost|127\\.[0-9.]+|\\[::1\\])([:/]|$))" ($.Values.backups.endpoint | default "") }}
 {{- if not (or (hasPrefix "/" $place) $isEncrypted) }}{{ fail (printf "The bucket %s needs an https:// URL in backups.endpoint." $place) }}{{ end }}
 {{- $mayHaveKeys := or $.Values.backups.credentialsSecret $.Values.extraEnv $.Values.extraEnvFrom $.Values.serviceAccount.name $.Values.serviceAccount.annotations }}
-{{- $mayHaveIdentity := regexMatch "[.]amazonaws[.]|[.]blob[.]" ($.Values.backups.endpoint | default "") }}
+{{- $mayHaveIdentity := regexMatch "[.](amazonaws|amazonwebservices|blob)[.]|[.](api[.]aws|ic[.]gov|sgov[.]gov|adc-e[.]uk)([.:/]|$)" ($.Values.backups.endpoint | default "") }}
 {{- if not (or (hasPrefix "/" $place) $mayHaveKeys $mayHaveIdentity) }}{{ fail (printf "The bucket %s needs backups.credentialsSecret." $place) }}{{ end }}
 {{- end }}
 {{- if not (include "hypersync.mayGenerate" .) }}

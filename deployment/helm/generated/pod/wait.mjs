@@ -4,8 +4,7 @@ import { request } from "node:https";
 import { text } from "node:stream/consumers";
 import { readFileSync } from "node:fs";
 import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-import { checkServerIdentity } from "node:tls";
+import { isIPv6 } from "node:net";
 // src/https.ts
 var HttpError = class extends Error {
 	status;
@@ -37,7 +36,7 @@ function problemIn(body) {
 }
 // ../../base/src/platform/server-identity.ts
 function checkHostOrAddress(host, certificate) {
-	return isIP(host) !== 0 && new X509Certificate(certificate.raw).checkIP(host) !== void 0 ? void 0 : checkServerIdentity(host, certificate);
+	return isIPv6(host) && new X509Certificate(certificate.raw).checkIP(host) !== void 0 ? void 0 : process.getBuiltinModule("node:tls").checkServerIdentity(host, certificate);
 }
 // src/kubernetes.ts
 const ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";

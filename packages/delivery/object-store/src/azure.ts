@@ -86,12 +86,14 @@ export async function createAzureDriver(settings: StoreSettings, env: Environmen
       }),
     async signedUrl(blobName, seconds, signal) {
       const { credential, own } = clients();
+      // The library finds no name in a DNS zone endpoint, such as ACCOUNT.z18.blob.storage.azure.net.
+      const account = own.accountName || new URL(endpoint).hostname.replace(/(-secondary)?\..*/, '');
       const expiresOn = new Date(Date.now() + seconds * 1000);
       const grant = { containerName: bucket, blobName, permissions: BlobSASPermissions.parse('r'), expiresOn };
       const query =
         credential instanceof StorageSharedKeyCredential
           ? generateBlobSASQueryParameters(grant, credential)
-          : generateBlobSASQueryParameters(grant, await delegationKey(expiresOn, signal), own.accountName);
+          : generateBlobSASQueryParameters(grant, await delegationKey(expiresOn, signal), account);
       return `${publicEndpoint}/${bucket}/${blobName}?${query.toString()}`;
     },
   };

@@ -94,7 +94,7 @@ export async function requireConditionalWrites(store: ObjectStore): Promise<void
     await deleteUnlessLocked(store, key);
   }
   throw new HyperSyncError(codes.storeRefused, `${store.location} does not enforce conditional writes.`, {
-    hint: 'Use object storage that supports If-Match and If-None-Match on PUT. Without them, publications could be lost.',
+    hint: 'Use object storage that supports If-Match and If-None-Match on PUT, which Google Cloud Storage does not. Without them, publications could be lost.',
   });
 }
 

@@ -1,8 +1,9 @@
+import { isAwsHost } from './aws-domains.ts';
 import { invalidSettings } from './settings.ts';
 
 const PLACEHOLDER = '{bucket}.';
-const AWS_FIPS_HOST = /^s3-fips[.-].+\.amazonaws\.com$/;
-const AWS_HOST = /^s3([.-].+)?\.amazonaws\.com(\.cn)?$/;
+const isS3Host = (hostname: string): boolean => /^s3[.-]/.test(hostname) && isAwsHost(hostname);
+const isFipsHost = (hostname: string): boolean => /^s3-fips[.-]/.test(hostname) && isAwsHost(hostname);
 
 /**
  * Returns the URL of a bucket, without a trailing slash. It is virtual-hosted if the endpoint's host starts with
@@ -13,11 +14,11 @@ const AWS_HOST = /^s3([.-].+)?\.amazonaws\.com(\.cn)?$/;
 export function bucketUrl(endpoint: string, bucket: string): string {
   const { protocol, host, hostname, pathname } = new URL(endpoint);
   const prefix = [PLACEHOLDER, `${bucket}.`].find((start) => hostname.startsWith(start)) ?? '';
-  const isBucketHost = prefix !== '' && AWS_HOST.test(hostname.slice(prefix.length));
+  const isBucketHost = prefix !== '' && isS3Host(hostname.slice(prefix.length));
   const isVirtual = prefix === PLACEHOLDER || isBucketHost;
-  if (!isVirtual && !AWS_FIPS_HOST.test(hostname)) return `${endpoint}/${bucket}`;
+  if (!isVirtual && !isFipsHost(hostname)) return `${endpoint}/${bucket}`;
   const service = isVirtual ? host.slice(prefix.length) : host;
-  if (bucket.includes('.') && service.includes('.amazonaws.com'))
+  if (bucket.includes('.') && isAwsHost(hostname))
     throw invalidSettings(
       'This endpoint puts the bucket into the host name, where the certificate of S3 covers no name with a dot. ' +
         'Use a bucket without a dot in its name.',

@@ -1,5 +1,6 @@
 // These tests load no credential library and send no request. test/e2e/buckets runs the libraries in a namespace.
 import { setImmediate as settle } from 'node:timers/promises';
+import { globSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { renewing } from '../src/identity/renewing.ts';
 import { identityOf } from '../src/index.ts';
@@ -23,6 +24,14 @@ it.each([
   ['azure', 'https://127.0.0.1:1', {}, null],
 ] as const)('the identity for %s at %s with %j is %s', (service, endpoint, env, identity) => {
   expect(identityOf({ service, endpoint }, env)).toBe(identity);
+});
+
+it('the instance role is used in every partition that the AWS SDK knows', () => {
+  const [path] = globSync(`${import.meta.dirname}/../../../../node_modules/@aws-sdk/core/dist-es/**/partitions.js`);
+  const domains = [...readFileSync(path!, 'utf8').matchAll(/[dD]nsSuffix"?: "([^"]+)"/g)].map(([, domain]) => domain);
+  expect(domains).toContain('amazonaws.eu');
+  const identities = domains.map((domain) => identityOf({ service: 's3', endpoint: `https://s3.r-1.${domain}` }, {}));
+  expect(new Set(identities)).toEqual(new Set(['instance role']));
 });
 
 describe('the credentials of an identity', () => {

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { deleteUnlessLocked, openStore, type ObjectStore } from '../src/index.ts';
+import { deleteUnlessLocked, openStore, requireConditionalWrites, type ObjectStore } from '../src/index.ts';
 import { refuse, startProxy, type Exchange } from './proxy.ts';
 
 const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_SESSION_TOKEN: 'sh0rt/+' };
@@ -19,6 +19,8 @@ describe('the URL of an object', () => {
     ['https://s3-fips.us-east-2.amazonaws.com', 'https://acme.s3-fips.us-east-2.amazonaws.com'],
     ['https://s3-fips.dualstack.us-east-2.amazonaws.com', 'https://acme.s3-fips.dualstack.us-east-2.amazonaws.com'],
     ['https://acme.s3-fips.us-east-2.amazonaws.com', 'https://acme.s3-fips.us-east-2.amazonaws.com'],
+    ['https://s3-fips.us-iso-east-1.c2s.ic.gov', 'https://acme.s3-fips.us-iso-east-1.c2s.ic.gov'],
+    ['https://acme.s3.eusc-de-east-1.amazonaws.eu', 'https://acme.s3.eusc-de-east-1.amazonaws.eu'],
     ['https://{bucket}.store.example:9000', 'https://acme.store.example:9000'],
   ])('at %s starts with %s', async (endpoint, expected) => {
     const store = await openStore({ location: 's3://acme/tree', endpoint, env });
@@ -89,4 +91,9 @@ it.each([
 ])('tells a lock from another refusal of a deletion: %i %s %s', async (status, code, reason, outcome) => {
   const store = await storeWith((exchange) => refuse(exchange, status, code, reason));
   expect(await deleteUnlessLocked(store, 'a').catch((error: { code: string }) => error.code)).toBe(outcome);
+});
+
+it('a bucket that ignores the conditions of writes, as Google Cloud Storage does, cannot hold a tree', async () => {
+  const store = await storeWith(({ response }) => response.writeHead(200, { etag: '"1"' }).end());
+  await expect(requireConditionalWrites(store)).rejects.toMatchObject({ hint: expect.stringContaining('Google') });
 });

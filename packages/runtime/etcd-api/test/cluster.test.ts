@@ -58,6 +58,15 @@ type Member = Awaited<ReturnType<typeof open>>;
 const openAll = ({ nodes }: Running = running) =>
   Promise.all(nodes.map((node) => open(node))) as Promise<[Member, Member, Member]>;
 
+it('reports a size above zero while the store is loading, because etcdctl divides by it', async () => {
+  const [node] = running.nodes;
+  const { client } = await open(node!);
+  const loading = vi.spyOn(node!.store, 'status', 'get').mockReturnValue(null);
+  onTestFinished(() => loading.mockRestore());
+  const ask = client.method(`${MAINTENANCE}/Status`, etcd.EmptyRequestSchema, etcd.StatusResponseSchema);
+  expect(await ask({})).toMatchObject({ dbSize: 1n, dbSizeInUse: 0n });
+});
+
 describe('MemberList', () => {
   it("has every member's client and peer URL at every member, and follows a change of address", async () => {
     const members = await openAll();

@@ -40,14 +40,25 @@ async function registryLeader(): Promise<NatsServer> {
   return servers[Number(cluster!.leader!.slice(1))]!;
 }
 
+async function startCluster(size: number): Promise<NatsServer[]> {
+  const ports: number[] = [];
+  while (ports.length < size) ports.push(await freePort());
+  const routes = JSON.stringify(ports.map((port) => `nats://127.0.0.1:${port}`));
+  const settingsOf = (port: number, i: number): string =>
+    `server_name: s${i}\ncluster { name: test, listen: "127.0.0.1:${port}", routes: ${routes} }`;
+  return Promise.all(ports.map((port, i) => NatsServer.start(settingsOf(port, i))));
+}
+
+it('a gateway starts on a cluster of two servers', async () => {
+  const pair = await startCluster(2);
+  onTestFinished(async () => void (await Promise.all(pair.map((server) => server.kill()))));
+  const gateway = await open(pair[0]!);
+  await gateway.register({ id: 'a' }, () => 'from a');
+  expect(await ask(gateway, 'a')).toBe('from a');
+});
+
 describe('three NATS servers', () => {
-  beforeAll(async () => {
-    const ports = [await freePort(), await freePort(), await freePort()];
-    const routes = JSON.stringify(ports.map((port) => `nats://127.0.0.1:${port}`));
-    const settingsOf = (port: number, i: number): string =>
-      `server_name: s${i}\ncluster { name: test, listen: "127.0.0.1:${port}", routes: ${routes} }`;
-    servers = await Promise.all(ports.map((port, i) => NatsServer.start(settingsOf(port, i))));
-  });
+  beforeAll(async () => void (servers = await startCluster(3)));
   afterAll(() => Promise.all(servers.map((server) => server.kill())));
 
   it("take a killed gateway's agents offline, and let another gateway register them", async () => {

@@ -1,6 +1,7 @@
 /**
  * @file Decides whether object storage is reached with keys or with an identity of the platform. It sends no request.
  */
+import { isAwsHost } from '../aws-domains.ts';
 import { isLoopback, type Environment, type StoreSettings } from '../settings.ts';
 
 /** A source of temporary keys on AWS. */
@@ -8,7 +9,6 @@ export type AwsIdentity = 'web identity token' | 'container role' | 'instance ro
 /** A source of access tokens on Azure. */
 export type AzureIdentity = 'workload identity' | 'managed identity';
 
-const AWS_HOST = /\.amazonaws\.com(\.cn)?$/;
 const AZURE_HOST = /\.blob\.(core\.(windows\.net|usgovcloudapi\.net|chinacloudapi\.cn)|storage\.azure\.net)$/;
 
 const hasKey = (env: Environment, name: string): boolean => Boolean(env[name] || env[`${name}_FILE`]);
@@ -32,7 +32,7 @@ export function awsIdentityOf(endpoint: string, env: Environment): AwsIdentity |
   if (env['AWS_CONTAINER_CREDENTIALS_FULL_URI'] || env['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'])
     return 'container role';
   if (env['AWS_EC2_METADATA_DISABLED']?.toLowerCase() === 'true') return null;
-  return AWS_HOST.test(new URL(endpoint).hostname) || env['AWS_EC2_METADATA_SERVICE_ENDPOINT'] ? 'instance role' : null;
+  return isAwsHost(new URL(endpoint).hostname) || env['AWS_EC2_METADATA_SERVICE_ENDPOINT'] ? 'instance role' : null;
 }
 
 /**

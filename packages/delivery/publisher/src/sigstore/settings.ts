@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, readUserFile, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, readUserFile, sha256Hex, toUtf8 } from '@hypersync/base';
 import { parseAddress, parseCertificates } from '@hypersync/registry-client';
 import { parseSigstoreRoot, type SigstoreRoot } from '@hypersync/trust';
 import { readBounded, writeDurably } from '../durable-files.ts';
@@ -67,10 +67,42 @@ export function writeSigstore(
   const identity = settings.keyless?.identity ?? '';
   if (identity.includes('*') && !/^[^*]+@refs\/[^*]*\*$/.test(identity))
     throw invalid('--identity can have a * only at the end of a Git ref, as in WORKFLOW@refs/tags/*.');
+  if (settings.rekorUrl !== null && isRekorV2(settings.rekorUrl, trustedRoot as LogList))
+    throw new HyperSyncError(
+      codes.invalidSigstoreSettings,
+      '--rekor-url names a Rekor v2 log, which has no DSSE entries.',
+      {
+        hint: 'Name a Rekor v1 log, or leave out --rekor-url and use --timestamp-url alone.',
+      },
+    );
   readCertificates(settings);
   const stored = { schemaVersion: 1, kind: 'sigstore', settings, trustedRoot };
   writeDurably(join(directory, FILE), toUtf8(`${JSON.stringify(stored, null, 2)}\n`));
   return configuration;
+}
+
+/** The transparency logs of a valid trusted root. */
+interface LogList {
+  readonly tlogs?: readonly {
+    readonly baseUrl?: string;
+    readonly publicKey?: { readonly rawBytes?: string };
+    readonly logId?: { readonly keyId?: string };
+    readonly checkpointKeyId?: { readonly keyId?: string };
+  }[];
+}
+
+/**
+ * Tells from the trusted root whether a log is Rekor v2. The ID of a v1 log is the digest of its key, and that of a v2
+ * log is its checkpoint key ID (CLIENTS.md of sigstore/rekor-tiles). A URL that no entry names may be any of the logs.
+ */
+function isRekorV2(url: string, { tlogs = [] }: LogList): boolean {
+  const named = tlogs.filter(({ baseUrl = '' }) => URL.parse(baseUrl)?.origin === new URL(url).origin);
+  const logs = named.length > 0 ? named : tlogs;
+  const hex = (base64 = ''): string => Buffer.from(base64, 'base64').toString('hex');
+  return logs.every(({ publicKey, logId, checkpointKeyId }) => {
+    const digest = sha256Hex(Buffer.from(publicKey?.rawBytes ?? '', 'base64'));
+    return hex(logId?.keyId) !== digest || hex(checkpointKeyId?.keyId) === digest;
+  });
 }
 
 /** Deletes a workspace's Sigstore configuration. */

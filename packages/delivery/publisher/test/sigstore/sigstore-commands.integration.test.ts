@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { readSigstore } from '../../src/sigstore/settings.ts';
@@ -48,6 +48,26 @@ describe('sigstore set', () => {
     const { code, stderr } = await runCli(vendor, [...services.configure.slice(0, 4), ...flags]);
     expect([code, stderr]).toEqual([78, expect.stringContaining(message)]);
     expect(existsSync(join(vendor.workspace.directory, 'sigstore.json'))).toBe(false);
+  });
+
+  it('refuses a Rekor v2 log, but not the v1 log of the same trusted root', async () => {
+    const root = JSON.parse(readFileSync(services.trustedRootFile, 'utf8'));
+    // The key and the ID of the public v2 log.
+    const rawBytes = 'MCowBQYDK2VwAyEAt8rlp1knGwjfbcXAYPYAkn0XiLz1x8O4t0YkEhie244=';
+    root.tlogs.push({
+      baseUrl: 'https://v2.rekor.example',
+      hashAlgorithm: 'SHA2_256',
+      publicKey: { rawBytes, keyDetails: 'PKIX_ED25519', validFor: { start: '2025-09-23T00:00:00Z' } },
+      logId: { keyId: 'zxGZFVvd0FEmjR8WrFwMdcAJ9vtaY/QXf44Y1wUeP6A=' },
+    });
+    const file = join(vendor.box, 'two-logs.json');
+    writeFileSync(file, JSON.stringify(root));
+    const set = (url: string) => runCli(vendor, ['sigstore', 'set', '--trusted-root', file, '--rekor-url', url]);
+    expect(await set('https://v2.rekor.example/')).toMatchObject({
+      code: 78,
+      stderr: expect.stringContaining('v2 log'),
+    });
+    expect(await set(services.url)).toMatchObject({ code: 0 });
   });
 });
 

@@ -1,4 +1,5 @@
 import { LIMITS } from '@hypersync/base';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import type { Agent } from 'node:http';
 import type { LookupFunction } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
@@ -47,7 +48,12 @@ export function createAgents({ ca, environment, connectMs, signal, lookup, maxSo
     if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...pool, ...dialing }), url, connectMs);
     const proxy = proxyFor(url, environment);
     // The connection carries the license, so NODE_TLS_REJECT_UNAUTHORIZED must not turn verification off.
-    const socket = { ...dialing, rejectUnauthorized: true, secureContext: trustedContext(ca, environment) };
+    const socket = {
+      ...dialing,
+      rejectUnauthorized: true,
+      checkServerIdentity: checkHostOrAddress,
+      secureContext: trustedContext(ca, environment),
+    };
     const agent = new (https().Agent)({ ...pool, ...socket });
     return proxy === null ? limitConnecting(agent, url, connectMs) : throughProxy(agent, url, proxy, socket);
   };

@@ -62,7 +62,8 @@ async function memberStatus(
   return {
     header: backend.header(),
     version: ETCD_VERSION,
-    dbSize: BigInt(Math.max(logBytes, bytes)),
+    // etcdctl 3.6 and later divide by this size, which is unknown while the store is loading.
+    dbSize: BigInt(Math.max(logBytes, bytes, 1)),
     dbSizeInUse: BigInt(bytes),
     leader: leader === null ? 0n : idOf(leader),
     raftTerm: backend.term,

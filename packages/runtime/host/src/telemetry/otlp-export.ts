@@ -6,6 +6,7 @@ import { unescape } from 'node:querystring';
 import type { SecureContextOptions } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { encodeJson, encodeProtobuf, type SpanBatch } from './otlp-messages.ts';
 
 export const OTLP_PROTOCOLS = ['http/json', 'http/protobuf', 'grpc'] as const;
@@ -95,7 +96,7 @@ async function sendOverHttp(
   const send = url.protocol === 'https:' ? tlsRequest : plainRequest;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const target = `${url.origin}${url.pathname}${url.search}`;
-    send(target, { method: 'POST', headers, signal, ...tls }, resolve)
+    send(target, { method: 'POST', headers, signal, checkServerIdentity: checkHostOrAddress, ...tls }, resolve)
       .on('error', reject)
       .end(body);
   });
@@ -109,7 +110,7 @@ async function sendOverGrpc({ url, headers, body, isCompressed, tls, signal }: E
   const prefix = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
   prefix.writeUInt32BE(body.length, 1);
   // A failed session also fails its stream, which reports the error.
-  const session = connect(url.origin, { ...tls }).on('error', () => {});
+  const session = connect(url.origin, { checkServerIdentity: checkHostOrAddress, ...tls }).on('error', () => {});
   try {
     const stream = session.request({
       ...headers,

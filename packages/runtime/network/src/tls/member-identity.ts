@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import type { PeerCertificate } from 'node:tls';
 import { sha256Hex } from '@hypersync/base';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import type { NodeId } from '@hypersync/interface';
 import { dnsNameOf, splitAddress } from '../primitives/address.ts';
 import { describeNode, dnsNamesOf, hasHyperSyncUri, nodeOf } from './identity.ts';
@@ -111,7 +112,7 @@ export function checkNodeIdentity(host: string, shown: PeerCertificate, own?: st
   const names = shown.subjectaltname;
   if (nodeOf(names) !== null) return undefined;
   if (own !== undefined && names !== undefined && new X509Certificate(own).subjectAltName === names) return undefined;
-  return checkServerIdentity(host, shown);
+  return checkHostOrAddress(host, shown);
 }
 
 /**

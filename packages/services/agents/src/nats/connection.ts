@@ -1,8 +1,9 @@
 /**
  * @file Validates the NATS settings and opens the connection. No error message from this file contains a credential.
  */
-import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
+import { createSecureContext, type PeerCertificate } from 'node:tls';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { connect, credsAuthenticator, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
 import type { NatsOptions } from '../core/types.ts';
 
@@ -80,7 +81,7 @@ function tlsOf({ ca, cert, key }: NatsOptions, urls: readonly URL[]): NodeConnec
   // For a server named by IP address, the client would check the certificate against "localhost".
   const hosts = urls.map(({ hostname }) => hostname.replaceAll(/[[\]]/g, ''));
   const checkIdentity = (name: string, certificate: PeerCertificate): Error | undefined => {
-    const errors = (hosts.includes(name) ? [name] : hosts).map((host) => checkServerIdentity(host, certificate));
+    const errors = (hosts.includes(name) ? [name] : hosts).map((host) => checkHostOrAddress(host, certificate));
     return errors.includes(undefined) ? undefined : errors[0];
   };
   const tls = { ...files, rejectUnauthorized: true, checkServerIdentity: checkIdentity };

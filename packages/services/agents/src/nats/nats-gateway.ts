@@ -78,12 +78,12 @@ export class NatsGateway implements AgentGateway {
     const connection = await connectTo(options, timeoutMs);
     try {
       const replicas = options.replicas ?? (connection.info?.cluster === undefined ? 1 : 3);
-      const mayUseOneReplica = options.replicas === undefined;
       const directory = await Directory.open(connection, subjects, {
         timeoutMs,
         presenceTtlMs,
         replicas,
-        mayUseOneReplica,
+        mayUseFewerReplicas: options.replicas === undefined,
+        knownServers: () => connection.info?.connect_urls?.length ?? 0,
       });
       return new NatsGateway(connection, subjects, directory, settings);
     } catch (error) {

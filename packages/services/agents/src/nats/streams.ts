@@ -14,14 +14,17 @@ import type { Subjects } from './subjects.ts';
 export interface StreamOptions {
   readonly presenceTtlMs: number;
   readonly replicas: number;
-  /** Whether `replicas` is only a default, so that one replica is acceptable on a server that cannot replicate. */
-  readonly mayUseOneReplica?: boolean;
+  /** Whether `replicas` is only a default, so that fewer are acceptable where there are not enough servers. */
+  readonly mayUseFewerReplicas?: boolean;
+  /** Returns how many servers the cluster has advertised. */
+  readonly knownServers?: () => number;
 }
 
 type Wanted = Partial<StreamConfig> & { readonly name: string };
 
 /** Error codes of the server that the client library does not name. */
 const REPLICAS_NOT_SUPPORTED = 10_074;
+const NO_SUITABLE_PEERS = 10_005;
 const MAX_BYTES_REQUIRED = 10_113;
 /** The codes for insufficient resources, insufficient storage, and more than the account allows for one stream. */
 const TOO_LARGE = [10_023, 10_047, 10_122];
@@ -38,7 +41,7 @@ export const hasCode = (thrown: unknown, ...codes: readonly number[]): boolean =
 /** The streams of a namespace. If NATS loses them, they are created again with the settings that they last had. */
 export class Streams {
   readonly #manager: JetStreamManager;
-  readonly #mayUseOneReplica: boolean;
+  readonly #options: StreamOptions;
   #registry: Wanted;
   #presence: Wanted;
   #ensuring: Promise<void> | null = null;
@@ -46,7 +49,7 @@ export class Streams {
   constructor(manager: JetStreamManager, subjects: Subjects, options: StreamOptions) {
     const common = { storage: StorageType.File, max_msgs_per_subject: 1, num_replicas: options.replicas };
     this.#manager = manager;
-    this.#mayUseOneReplica = options.mayUseOneReplica ?? false;
+    this.#options = options;
     this.#registry = { ...common, name: subjects.registryStream, subjects: [subjects.allAgents] };
     this.#presence = {
       ...common,
@@ -90,14 +93,20 @@ export class Streams {
       return await this.#manager.streams.add(wanted);
     } catch (refusal) {
       const retry = (change: Partial<StreamConfig>) => this.#create({ ...wanted, ...change }, bytesIfRequired);
-      const { max_bytes: bytes = -1, num_replicas: replicas } = wanted;
+      const { max_bytes: bytes = -1, num_replicas: replicas = 1 } = wanted;
+      const { mayUseFewerReplicas = false, knownServers = () => 0 } = this.#options;
       // A leaf node reports a cluster name even if it is a single server.
-      if (hasCode(refusal, REPLICAS_NOT_SUPPORTED) && this.#mayUseOneReplica && replicas !== 1)
+      if (hasCode(refusal, REPLICAS_NOT_SUPPORTED) && mayUseFewerReplicas && replicas !== 1)
         return retry({ num_replicas: 1 });
+      // The server appends its reasons, such as ", peer offline". Without one, the cluster is simply too small.
+      const unplaced = hasCode(refusal, NO_SUITABLE_PEERS) ? (refusal as Error).message : '';
+      if (unplaced.endsWith('placement') && mayUseFewerReplicas && replicas > Math.max(2, knownServers()))
+        return retry({ num_replicas: replicas - 1 });
       // A full stream must refuse a new record, and not drop the oldest.
       if (hasCode(refusal, MAX_BYTES_REQUIRED) && bytes <= 0)
         return retry({ max_bytes: bytesIfRequired, discard: DiscardPolicy.New });
-      if (hasCode(refusal, ...TOO_LARGE) && bytes >= 2 * MIN_BYTES) return retry({ max_bytes: Math.floor(bytes / 2) });
+      const isTooLarge = hasCode(refusal, ...TOO_LARGE) || unplaced.includes('insufficient storage');
+      if (isTooLarge && bytes >= 2 * MIN_BYTES) return retry({ max_bytes: Math.floor(bytes / 2) });
       throw refusal;
     }
   }

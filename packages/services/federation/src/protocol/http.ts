@@ -1,6 +1,7 @@
 import http, { type IncomingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import { getCACertificates } from 'node:tls';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { LIMITS } from '@hypersync/base';
 
 /** The TLS, proxy and timeout settings of an HTTP client. */
@@ -41,6 +42,7 @@ export class HttpClient {
     this.#timeoutMs = timeoutMs;
     this.#agent = new this.#transport.Agent({
       keepAlive: true,
+      checkServerIdentity: checkHostOrAddress,
       // Shorter than the forge's keep-alive timeout, so that no request is sent on a connection that is being closed.
       timeout: Math.max(30_000, timeoutMs),
       ...(LOOPBACK.test(hostname) ? {} : { proxyEnv: env }),

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import { describeFailure } from '../../protocol/http.ts';
 import type { EngineAddress } from './address.ts';
@@ -60,7 +61,8 @@ function connect(address: EngineAddress): { socket: Socket; readyEvent: string }
   if ('socketPath' in address) return { socket: connectPlain({ path: address.socketPath }), readyEvent: 'connect' };
   const { host, port, secureContext } = address;
   if (secureContext === undefined) return { socket: connectPlain({ host, port }), readyEvent: 'connect' };
-  const socket = connectTls({ host, port, secureContext, ...(isIP(host) === 0 && { servername: host }) });
+  const name = isIP(host) === 0 ? { servername: host } : {};
+  const socket = connectTls({ host, port, secureContext, checkServerIdentity: checkHostOrAddress, ...name });
   return { socket, readyEvent: 'secureConnect' };
 }
 
