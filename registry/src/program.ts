@@ -3,6 +3,7 @@ import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } fr
 import { asksForJson, examples, resolveCommand, type Spellings } from '@hypersync/base/command-line';
 import { completionScript } from '@hypersync/base/completion';
 import { durationFlag } from '@hypersync/base/duration-flag';
+import { adaptVendorAdvice } from '@hypersync/base/steps';
 import { systemCodeOf } from '@hypersync/base/system-error';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
@@ -65,9 +66,10 @@ export async function runProgram(environment: ProgramEnvironment): Promise<numbe
   } catch (thrown) {
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
     const error = errorFrom(thrown);
-    const { title, message, hint } = error.toJSON();
+    const { title, message } = error.toJSON();
+    const hint = adaptVendorAdvice(error.hint);
     if (asksForJson(argv)) {
-      const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } };
+      const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), hint, exitCode: error.exitCode } };
       stdout.write(`${JSON.stringify(value, null, 2)}\n`);
     }
     stderr.write(`error ${error.code} ${title}\n  ${message}\n  What to do: ${hint}\n`);

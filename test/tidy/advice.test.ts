@@ -1,10 +1,12 @@
 // @module-tag slow
-/** @file Every setting, flag, command and variable that an error recommends must exist. */
+/** @file Every setting, flag, command and variable that an error recommends must exist for its reader. */
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
+import { rolldown } from 'rolldown';
 import { parseSync } from 'rolldown/utils';
 import { beforeAll, expect, it } from 'vitest';
-import { ERRORS } from '../../packages/base/src/index.ts';
+import { codes, ERRORS } from '../../packages/base/src/index.ts';
+import { adaptVendorAdvice } from '../../packages/base/src/steps/index.ts';
 import { SPELLINGS } from '../../packages/cli/src/command-line/spellings.ts';
 import { loadCatalog } from '../../packages/delivery/manifest/src/index.ts';
 import { NODE_SETTINGS } from '../../packages/runtime/settings/src/node-setting-names.ts';
@@ -145,4 +147,77 @@ it('the hints in the source recommend only what exists', () => {
   );
   expect(hints.length).toBeGreaterThan(100);
   expect(hints.flatMap(({ path, text }) => unknownIn(text).map((name) => `${path}: ${name}`))).toEqual([]);
+});
+
+const unchanged = (text: string): string => text;
+
+/** `neighbors` are the other programs that a program's user has. `exempt` is advice that is for somebody else. */
+const AUDIENCES = [
+  {
+    name: 'hyper-install',
+    adapt: unchanged,
+    neighbors: ['hypersync'],
+    exempt: [ERRORS[codes.noTrustAnchor].hint],
+  },
+  {
+    name: 'hyper-publish',
+    adapt: adaptVendorAdvice,
+    neighbors: ['hyper-registry'],
+    exempt: [ERRORS[codes.installerOlderThanPublished].hint],
+  },
+  {
+    name: 'hyper-registry',
+    adapt: adaptVendorAdvice,
+    neighbors: ['hyper-publish'],
+    // The server sends these to its clients, and prints none of them.
+    exempt: [codes.licenseRequired, codes.reportRejected, codes.customerRateLimited].map((code) => ERRORS[code].hint),
+  },
+];
+
+/** Returns the hints in the code of ours that a program can reach, and those of the error codes that it uses. */
+async function reachableAdvice(main: string): Promise<ReadonlyMap<string, string>> {
+  const external = (id: string): boolean => !/^(\.|\/|@hypersync\/)/.test(id);
+  await using bundle = await rolldown({ input: main, platform: 'node', tsconfig: false, external, logLevel: 'silent' });
+  const { output } = await bundle.generate({});
+  const advice = new Map<string, string>();
+  for (const [id, { code }] of output.flatMap((chunk) =>
+    chunk.type === 'chunk' ? Object.entries(chunk.modules) : [],
+  )) {
+    if (code === null || !id.endsWith('.ts') || /base\/src\/(errors|steps)\//.test(id)) continue;
+    for (const [, name] of code.matchAll(/\bcodes\.(\w+)/g)) {
+      const used = codes[name as keyof typeof codes];
+      if (Object.hasOwn(ERRORS, used)) advice.set(ERRORS[used].hint, used);
+    }
+    if (!/hint|advice|remedy/i.test(code)) continue;
+    for (const text of adviceIn(parseSync('module.js', code).program)) advice.set(text, relative(ROOT, id));
+  }
+  return advice;
+}
+
+/** Returns the programs and flags in a text that the user lacks. Flags after another program's name are its own. */
+function foreignIn(text: string, programs: readonly string[], flags: ReadonlySet<string>): readonly string[] {
+  const named = text.match(/\bhyper-(?:install|publish|registry)\b(?![.-]\w)|(?<![@/])\bhypersync(?= [a-z])/g) ?? [];
+  const own = programs.slice(1).concat('npm', 'git', 'systemctl', 'openssl').join('|');
+  const bare =
+    text.replaceAll(new RegExp(`\\b(${own}) .*?(?=\\. |$)`, 'gs'), '').match(/(?<![\w-])--[a-z][a-z-]*[a-z]/g) ?? [];
+  return [...named.filter((one) => !programs.includes(one)), ...bare.filter((flag) => !flags.has(flag))];
+}
+
+it('the check finds another program’s command and flag', () => {
+  const text = 'Pass --ca or --tree. Run hyper-install doctor, or hyper-publish publish --renew.';
+  expect(foreignIn(text, ['hyper-registry', 'hyper-publish'], new Set(['--tree']))).toEqual(['hyper-install', '--ca']);
+});
+
+it.each(AUDIENCES)('$name recommends only its own flags, and programs that its user has', async (program) => {
+  const { name, adapt, neighbors, exempt } = program;
+  const main = join(ROOT, PROGRAMS[name as keyof typeof PROGRAMS]);
+  const flags = new Set([...commands].flatMap(([command, words]) => (command.split(' ')[0] === name ? words : [])));
+  const advice = await reachableAdvice(main);
+  expect(advice.size).toBeGreaterThan(40);
+  const faults = [...advice]
+    .filter(([text]) => !exempt.some((hint) => hint === text))
+    .flatMap(([text, source]) =>
+      foreignIn(adapt(text), [name, ...neighbors], flags).map((word) => `${source}: ${word} in ${text}`),
+    );
+  expect(faults).toEqual([]);
 });

@@ -13,6 +13,7 @@ import type { Steps } from './steps.ts';
 
 export { LOST_ISSUER } from './hosts.ts';
 export { findSite, type Site } from './site.ts';
+export { adaptVendorAdvice } from './vendor.ts';
 
 /** The last one is in force. The nodes of one process can stop in any order, so each use removes only itself. */
 const uses = new Set<{ readonly lookUp: () => Site }>();

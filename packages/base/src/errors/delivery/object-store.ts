@@ -20,7 +20,7 @@ export const OBJECT_STORE_ERRORS = {
     title: 'Object store refused the request',
     cause:
       'The credentials are wrong or lack a permission, the bucket does not exist, the region is wrong, or the object is locked.',
-    hint: 'Create the bucket, and check the credentials, their permissions, --region and the clock of this machine.',
+    hint: 'Create the bucket, and check the credentials, their permissions, the region and the clock of this machine.',
     exit: 77,
     http: 503,
   },

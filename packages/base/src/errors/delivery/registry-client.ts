@@ -157,7 +157,8 @@ export const REGISTRY_CLIENT_ERRORS = {
   },
   'HS-1421': {
     title: 'Invalid certificate file',
-    cause: 'The file given with --ca contains no X.509 certificate in PEM or DER format, or a damaged one.',
+    cause:
+      'The file with additional CA certificates contains no X.509 certificate in PEM or DER format, or a damaged one.',
     hint: 'Export the CA certificate as PEM or DER. To convert a PKCS #7 file, run openssl pkcs7 -print_certs.',
     exit: 78,
     http: 500,

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { redact, type Clock, type HyperSyncError } from '@hypersync/base';
+import { adaptVendorAdvice } from '@hypersync/base/steps';
 
 /** The external dependencies of the program. Tests supply fakes. */
 export interface PublisherEnvironment {
@@ -54,7 +55,8 @@ export function createConsole(
       else if (text !== '') stdout.write(`${clean(value.kind === 'completion' ? text : complete(text))}\n`);
     },
     error: (error) => {
-      const { code, title, message, hint } = error.toJSON();
+      const { code, title, message } = error.toJSON();
+      const hint = adaptVendorAdvice(error.hint);
       // Standard output holds one document, so the error of a partial result goes only to standard error.
       if (form === 'json' && !hasResult)
         json({ kind: 'error', error: { ...error.toJSON(), hint: complete(hint), exitCode: error.exitCode } });
