@@ -68,6 +68,9 @@ it('a paid host follows a signed move through a redirect, and then needs the old
   expect(await host.versionOf(RAFT)).toBe('1.1.0');
   await host.ok('license', '--refresh', '--registry', old.address);
   await host.ok('verify');
+  await host.ok('bundle', '--out', '/tmp/pro.tgz');
+  await host.ok('plan', '--offline', '/tmp/pro.tgz');
+  await host.ok('plan', '--registry-kind', 'npm');
   expect((await host.ok('reports', 'status')).destination).toBe(next);
 });
 

@@ -5,11 +5,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import tls from 'node:tls';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LIMITS } from '@hypersync/base';
 import { issueCertificates } from '@hypersync/network';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BackgroundProcess } from '../../../../../test/harness/process.ts';
 import { engineAddressFrom } from '../../src/containers/engine-address.ts';
 import { Engine } from '../../src/containers/engine/engine.ts';
@@ -52,6 +53,19 @@ describe('DOCKER_HOST', () => {
     const { id } = standIn.addContainer('one');
     const engine = await connect({ DOCKER_HOST: await listen(createServer(standIn.serve.bind(standIn))) });
     expect(await engine.containers({})).toMatchObject([{ id, name: 'one' }]);
+  });
+
+  it('accepts a certificate for an IPv6 address, which the check of Node.js 26.3.1 to 26.5 refuses', async () => {
+    const broken = vi.spyOn(tls, 'checkServerIdentity').mockReturnValue(new Error('The host does not match.'));
+    onTestFinished(() => broken.mockRestore());
+    const { standIn } = await standInRig();
+    // This IPv6 address leads to 127.0.0.1, so the test needs no ::1.
+    const { authority, nodes } = issueCertificates({ nodes: [{ id: 'engine', hosts: ['::ffff:7f00:1'] }] });
+    const { certificate: cert, key } = nodes.get('engine')!;
+    const host = await listen(createTlsServer({ cert, key }, standIn.serve.bind(standIn)));
+    const DOCKER_HOST = host.replace('127.0.0.1', '[::ffff:7f00:1]');
+    const DOCKER_CERT_PATH = folderWith({ 'ca.pem': authority.certificate });
+    expect((await connect({ DOCKER_HOST, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH })).apiVersion).toBe('1.41');
   });
 
   it('reaches an engine over mutual TLS, and verifies it', async () => {
