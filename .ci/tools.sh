@@ -19,6 +19,7 @@ readonly KUBERNETES_PACKAGES=(
   kubernetes-helm=4.2.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 docker-compose=5.5.1 cosign=3.0.4 grpcurl=1.9.3
 )
 readonly DNS_PACKAGES=(coredns=1.8.4)
+readonly GITEA_PACKAGES=(gitea=1.25.5)
 readonly CLOUD_PACKAGES=(
   opentofu=1.11.5 terraform-provider-aws=6.46.0 terraform-provider-azurerm=4.74.0 moto=5.1.22 flask flask-cors seaweedfs=4.18
 )
@@ -90,6 +91,7 @@ install_programs() {
   install_debian "${DEBIAN_PACKAGES[@]}"
   install_container_programs
   install_conda cloud "${CLOUD_PACKAGES[@]}"
+  install_conda gitea "${GITEA_PACKAGES[@]}"
 }
 
 # Set-up installs without scripts, so the PKCS#11 binding is not built yet.
@@ -98,5 +100,5 @@ build_pkcs11_binding() {
   npm_config_nodedir="$PWD/node_modules/node-linux-$(node -p process.arch)" npm rebuild pkcs11js --ignore-scripts=false
 }
 
-# The cloud tools come last, because moto brings a Python that must not hide the system's.
-export PATH="$TOOLS/kubernetes/bin:$PATH:$TOOLS/engine/bin:$TOOLS/lint/bin:$TOOLS/cloud/bin"
+# The cloud tools and Gitea come last, because they bring a Python and a Git that must not hide the system's.
+export PATH="$TOOLS/kubernetes/bin:$PATH:$TOOLS/engine/bin:$TOOLS/lint/bin:$TOOLS/cloud/bin:$TOOLS/gitea/bin"

@@ -1,6 +1,7 @@
 import { sha512Integrity, toUtf8, type JsonValue } from '@hypersync/base';
 import type { TierManifest } from '@hypersync/manifest';
-import { publishPackage, secretOf } from '@hypersync/registry-client';
+import { secretOf } from '@hypersync/registry-client';
+import { publishPackage } from '../../packages/delivery/registry-client/test/publish-package.ts';
 import { publish } from '@hypersync/publisher';
 import { pluginFiles, soloPluginSource } from '@hypersync/testkit';
 import { overwriteBuild, readTree, vendorThat } from '../../packages/delivery/publisher/test/test-vendor.ts';

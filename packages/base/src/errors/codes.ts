@@ -19,6 +19,7 @@ import { SERVICE_CODES } from './delivery/services.ts';
 import { STRANDED_NODE_CODES } from './delivery/stranded-nodes.ts';
 import { STORE_CODES } from './delivery/store.ts';
 import { TRUST_CODES } from './delivery/trust.ts';
+import { MIRROR_CODES } from './delivery/mirrors.ts';
 import { VENDOR_LICENSE_CODES } from './delivery/vendor-licenses.ts';
 import { AGENT_CODES } from './federation/agent.ts';
 import { CONTAINER_CODES } from './federation/containers.ts';
@@ -63,6 +64,7 @@ export const codes = {
   ...OBSERVE_CODES,
   ...PUBLISHER_CODES,
   ...VENDOR_LICENSE_CODES,
+  ...MIRROR_CODES,
   ...REGISTRY_CLIENT_CODES,
   ...FLEET_CODES,
   ...RELEASE_CODES,

@@ -20,6 +20,7 @@ import { SERVICE_ERRORS } from './delivery/services.ts';
 import { STRANDED_NODE_ERRORS } from './delivery/stranded-nodes.ts';
 import { STORE_ERRORS } from './delivery/store.ts';
 import { TRUST_ERRORS } from './delivery/trust.ts';
+import { MIRROR_ERRORS } from './delivery/mirrors.ts';
 import { VENDOR_LICENSE_ERRORS } from './delivery/vendor-licenses.ts';
 import type { ErrorEntry } from './entry.ts';
 import { AGENT_ERRORS } from './federation/agent.ts';
@@ -51,6 +52,7 @@ export const ERRORS = {
   ...INSTALLER_ERRORS,
   ...PUBLISHER_ERRORS,
   ...VENDOR_LICENSE_ERRORS,
+  ...MIRROR_ERRORS,
   ...FLEET_ERRORS,
   ...RELEASE_ERRORS,
   ...SDK_ERRORS,

@@ -36,7 +36,6 @@ export {
   type LicenseRequest,
 } from './licenses.ts';
 export { currentAnchor, makeInstaller, type InstallerOptions } from './vendor-installer.ts';
-export { publishToNpm, type NpmResult, type NpmTarget } from './publish-to-npm.ts';
 export { moveTree, type MovedTree, type MoveRequest } from './bucket/move-tree.ts';
 export { ownCheckout } from './own-checkout.ts';
 export { runPublisher } from './cli/program.ts';

@@ -29,6 +29,8 @@ export interface Workspace extends VendorFacts {
   readonly directory: string;
   readonly clock: Clock;
   readonly onProgress: (event: ProgressEvent) => void;
+  /** Called when a command has published a change, or has found that the tree already has it. */
+  readonly onPublished?: (() => void) | undefined;
   /** The variables that hold the credentials of the tree's bucket. Defaults to those of the process. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   readonly paths: {

@@ -1,7 +1,7 @@
 import type { LookupFunction } from 'node:net';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
-import { parseAddress } from './http/address.ts';
+import { splitAddress } from './http/address.ts';
 import { createAgents } from './http/agents.ts';
 import type { RequestPolicy } from './http/exchange.ts';
 import { displayUrl } from './http/failures.ts';
@@ -33,7 +33,7 @@ export interface NetworkLimits {
 
 /** How to reach a registry. */
 export interface ConnectionOptions {
-  /** The base URL. Plain HTTP is accepted only for loopback. */
+  /** The base URL, and then `/@scope` if the registry demands one. Plain HTTP is accepted only for loopback. */
   readonly address: string;
   /** A license or other bearer token, `user:password`, or an `_auth` or `_authToken` line of an .npmrc file. */
   readonly token: Secret | null;
@@ -58,6 +58,7 @@ export interface ConnectionOptions {
 /** A registry's base URL, with the transport and the policies for requests to it. */
 export interface Connection {
   readonly base: URL;
+  readonly scope: string | null;
   readonly policy: RequestPolicy;
   readonly transport: Transport;
   readonly retry: RetryPolicy;
@@ -69,7 +70,7 @@ export interface Connection {
  */
 export function createConnection(options: ConnectionOptions): Connection {
   const { token, signal, ca, onRetry, network, environment = process.env } = options;
-  const base = parseAddress(options.address);
+  const { base, scope } = splitAddress(options.address);
   const connectMs = Math.min(Math.ceil(network?.connectTimeoutMs ?? LIMITS.downloadConnectMs), MAX_TIMER_MS);
   const idleMs = network?.idleTimeoutMs ?? LIMITS.downloadIdleMs;
   const timeouts = options.patience ?? {
@@ -81,6 +82,7 @@ export function createConnection(options: ConnectionOptions): Connection {
   const policy = { base, token, agents, timeouts, signal };
   return {
     base,
+    scope,
     policy,
     transport: createTransport(policy),
     retry: {

@@ -6,14 +6,13 @@ export { fetchTimestamp, openRegistry, type RegistryOptions } from './registry.t
 export type { Registry } from './registry-interface.ts';
 export type { NetworkLimits } from './connection.ts';
 export type { DownloadProgress } from './download.ts';
-export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
+export { METADATA_PACKAGE, SIGNED_TARBALL, type Unpack } from './npm-registry.ts';
 export { parseSecret, readSecretFile, secretOf, type Secret } from './http/secret.ts';
 export { readCredentialFile } from './http/credentials.ts';
 export { runCredentialCommand } from './credential-command.ts';
-export { publishPackage, type PublishRequest } from './publish-package.ts';
-export { latestVersion } from './publish-package.ts';
+export { NpmTarget, type NpmListing, type NpmUpload } from './npm-target.ts';
 export { isWebhookUrl, postWebhook } from './webhook.ts';
-export { parseAddress } from './http/address.ts';
+export { nameInScope, parseAddress } from './http/address.ts';
 export { createAgents } from './http/agents.ts';
 export { parseCertificates, withTrustedCertificates } from './http/authorities.ts';
 export { isUnknownPath } from './http/refusals.ts';

@@ -17,9 +17,10 @@ import { limitingSink } from './http/sink.ts';
 import { Upload } from './http/upload.ts';
 
 interface NpmRequest {
-  readonly accept: string;
-  /** A JSON document to send with PUT. Without it, the method is GET. */
-  readonly upload?: Uint8Array;
+  readonly method: 'GET' | 'PUT' | 'DELETE';
+  readonly headers?: Readonly<Record<string, string>>;
+  /** A JSON document. */
+  readonly body?: Uint8Array;
 }
 
 /**
@@ -30,16 +31,19 @@ export function npmFetch(policy: RequestPolicy, url: URL, request: NpmRequest): 
   return withLoginFallback(policy.token, (token) => send({ ...policy, token }, url, request));
 }
 
-async function send(policy: RequestPolicy, url: URL, { accept, upload }: NpmRequest): Promise<Uint8Array> {
+async function send(
+  policy: RequestPolicy,
+  url: URL,
+  { method, headers, body: upload }: NpmRequest,
+): Promise<Uint8Array> {
   // The library is slow to import, and a host that uses a HyperSync registry never needs it.
   const { default: registryFetch } = await import('npm-registry-fetch');
-  const method = upload === undefined ? 'GET' : 'PUT';
   const guard = createGuard(policy, url, method);
   const content = upload && { 'content-type': 'application/json', 'content-length': String(upload.length) };
   const options = {
     registry: policy.base.href,
     method,
-    headers: { accept, ...COMMON_HEADERS, ...content },
+    headers: { accept: 'application/json', ...headers, ...COMMON_HEADERS, ...content },
     body: upload && new Upload(upload, guard.active),
     // The library also accepts a function, which it calls for each redirect. Its type declarations omit that.
     agent: guard.agentFor as unknown as Agent,
@@ -73,7 +77,7 @@ interface Guard {
   decode(body: Uint8Array): Uint8Array;
 }
 
-function createGuard(policy: RequestPolicy, first: URL, method: 'GET' | 'PUT'): Guard {
+function createGuard(policy: RequestPolicy, first: URL, method: NpmRequest['method']): Guard {
   const failed = new AbortController();
   const sink = limitingSink(LIMITS.packumentBytes, first);
   let latest: Exchange | undefined;

@@ -1,6 +1,6 @@
-import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex, type JsonObject } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
-import { checkMetadataPath, checkVersion } from './http/address.ts';
+import { checkMetadataPath, checkVersion, nameInScope } from './http/address.ts';
 import type { Connection } from './connection.ts';
 import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './http/failures.ts';
@@ -8,6 +8,7 @@ import { bundleFile, checkSize } from './hypersync-registry.ts';
 import { compareWithDist, distOf, fetchPackument, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry-interface.ts';
 import { isGzip } from './http/response.ts';
+import { digestMismatch } from './http/resumable-body.ts';
 
 /** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
@@ -17,6 +18,12 @@ export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8A
  * routes for them.
  */
 export const METADATA_PACKAGE = '@hypersync/metadata';
+
+/**
+ * The file in which a renamed package carries the signed tarball. Registries compare a package's name with the
+ * package.json in its tarball, and changing that file would break the signatures.
+ */
+export const SIGNED_TARBALL = 'signed.tgz';
 
 const ABBREVIATED = 'application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*; q=0.1';
 const DIGEST = /\/([0-9a-f]{32})[0-9a-f]{96}\.([^/]+)$/;
@@ -28,10 +35,10 @@ const MIRROR_HINT = `If this is a mirror, check that it forwards the @hypersync 
  * and tarballs and bundles by the digests in the signed manifest.
  */
 export function npmRegistry(connection: Connection, partials: string | null, unpack: Unpack): Registry {
-  const { base } = connection;
+  const { base, scope } = connection;
   const packuments = new Map<string, Promise<JsonObject>>();
   const packument = (name: string): Promise<JsonObject> =>
-    memoized(packuments, name, () => readPackument(connection, name));
+    memoized(packuments, name, () => readPackument(connection, nameInScope(name, scope)));
   const carried = new Map<string, Promise<ReadonlyMap<string, Uint8Array>>>();
   const files = (): Promise<ReadonlyMap<string, Uint8Array>> =>
     memoized(carried, METADATA_PACKAGE, async () =>
@@ -39,7 +46,7 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
     );
 
   return {
-    address: base.href.replace(/\/$/, ''),
+    address: `${base.href.replace(/\/$/, '')}${scope === null ? '' : `/@${scope}`}`,
     kind: 'npm',
     async metadata(path, maxBytes) {
       const carried = await files();
@@ -60,8 +67,13 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
       return bytes;
     },
     async tarball(wanted, onProgress) {
-      const { url } = locate(await packument(wanted.name), wanted.name, checkVersion(wanted.version), base);
-      return downloadExactly(connection, wanted, { url, partials }, onProgress);
+      const location = locate(await packument(wanted.name), wanted.name, checkVersion(wanted.version), base);
+      if (scope === null) return downloadExactly(connection, wanted, { url: location.url, partials }, onProgress);
+      const bytes = (await downloadFiles(connection, location, unpack)).get(SIGNED_TARBALL);
+      if (bytes === undefined || sha512Hex(bytes) !== wanted.sha512)
+        throw digestMismatch(location.url, `its ${SIGNED_TARBALL} is missing or has another SHA-512`);
+      onProgress?.({ name: wanted.name, received: bytes.length, total: bytes.length });
+      return bytes;
     },
     async bundle(wanted) {
       const file = `bundles/${bundleFile(wanted)}`;
@@ -106,7 +118,15 @@ async function readMetadataPackage(
   const latest = isObject(tags) ? tags['latest'] : undefined;
   if (typeof latest !== 'string')
     throw new HyperSyncError(codes.unexpectedResponse, `${METADATA_PACKAGE} has no version tagged latest.`);
-  const { dist, url } = locate(packument, METADATA_PACKAGE, checkVersion(latest), connection.base);
+  return downloadFiles(connection, locate(packument, METADATA_PACKAGE, checkVersion(latest), connection.base), unpack);
+}
+
+/** Downloads and unpacks a package that is not signed itself. */
+async function downloadFiles(
+  connection: Connection,
+  { dist, url }: Location,
+  unpack: Unpack,
+): Promise<ReadonlyMap<string, Uint8Array>> {
   // The packument is unsigned, so this is not a security check. It only gives a clear error for a damaged download.
   const tarball = await downloadUnsigned(connection, url, (bytes) => {
     const comparison = compareWithDist(dist, bytes);
@@ -122,7 +142,12 @@ async function readMetadataPackage(
   return new Map([...files].map(([path, bytes]) => [path.replace(/^package\//, ''), bytes]));
 }
 
-function locate(packument: JsonObject, name: string, version: string, base: URL): { dist: JsonObject; url: URL } {
+interface Location {
+  readonly dist: JsonObject;
+  readonly url: URL;
+}
+
+function locate(packument: JsonObject, name: string, version: string, base: URL): Location {
   const dist = distOf(packument, version);
   if (dist === null) throw missing(`The registry has no ${name}@${version}.`);
   return { dist, url: tarballUrl(dist, `${name}@${version}`, base) };

@@ -19,7 +19,9 @@ export function packumentUrl(base: URL, name: string): URL {
  */
 export async function fetchPackument(connection: Connection, name: string, accept: string): Promise<JsonObject> {
   const url = packumentUrl(connection.base, name);
-  const bytes = await withRetries(connection.retry, () => npmFetch(connection.policy, url, { accept }));
+  const bytes = await withRetries(connection.retry, () =>
+    npmFetch(connection.policy, url, { method: 'GET', headers: { accept } }),
+  );
   let value: JsonValue;
   try {
     value = parseJson(bytes, {

@@ -19,12 +19,13 @@ export interface RegistryOptions extends ConnectionOptions {
 
 /**
  * Opens a client for a registry.
- * @param unpack Extracts a `.tgz`. It is used only for the metadata package on standard npm registries.
+ * @param unpack Extracts a `.tgz`. It is used only on standard npm registries, for packages that carry signed files.
  */
 export async function openRegistry(options: RegistryOptions, unpack: Unpack): Promise<Registry> {
   const connection = createConnection(options);
   try {
-    const kind = options.kind === 'auto' ? await detectKind(connection) : options.kind;
+    const given = connection.scope === null ? options.kind : 'npm';
+    const kind = given === 'auto' ? await detectKind(connection) : given;
     return kind === 'hypersync'
       ? hypersyncRegistry(connection, options.partials)
       : npmRegistry(connection, options.partials, unpack);

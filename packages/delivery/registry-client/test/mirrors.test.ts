@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { openRegistry, publishPackage, readCredentialFile } from '../src/index.ts';
+import { openRegistry, readCredentialFile } from '../src/index.ts';
+import { publishPackage } from './publish-package.ts';
 import { errorOf } from './errors.ts';
 import { connect, serve, type Handler } from './servers.ts';
 

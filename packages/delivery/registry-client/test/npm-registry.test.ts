@@ -1,7 +1,8 @@
 import { sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { openRegistry, publishPackage, secretOf, type Registry } from '../src/index.ts';
+import { openRegistry, secretOf, type Registry } from '../src/index.ts';
+import { publishPackage } from './publish-package.ts';
 import { serve, serveTls, testAuthority, type Handler, type TestServer } from './servers.ts';
 
 const RAFT = '@hypersync/mechanism-raft';

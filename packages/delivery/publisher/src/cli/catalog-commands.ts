@@ -4,6 +4,7 @@ import { Option, type Command } from 'commander';
 import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { expiryWarnings, summarizeExpiries } from '../expiry.ts';
 import { KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
+import { mirrorToNpm } from '../mirrors/commands.ts';
 import { formatPlan } from '../publication/publication-plan.ts';
 import type { PublishOptions } from '../publication/publish.ts';
 import type { AddCommand, CommandContext } from './command.ts';
@@ -100,12 +101,10 @@ function addPublish(program: Command, add: AddCommand): void {
       'hyper-publish publish raft@1.0.9 --channel lts --name 2026.4.1 --passphrase-file ~/passphrase',
       'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file ~/passphrase',
       'hyper-publish publish --renew --passphrase-file ~/passphrase',
-      'hyper-publish publish --to-npm https://npm.corp.example --tier PRO --token-file ~/npm-token',
     ],
     async (context, flags, only) => {
       refuseUnused(flags, only);
-      if (flags.toNpm !== undefined)
-        return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
+      if (flags.toNpm !== undefined) return mirrorToNpm(context, flags.toNpm, flags);
       const { publish, renew } = await import('../publication/publish.ts');
       const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
       const options = changeOptions(context, flags);
@@ -139,7 +138,9 @@ function addPublish(program: Command, add: AddCommand): void {
       ]),
     )
     .addOption(
-      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts(RELEASE_FLAGS),
+      new Option('--to-npm <url>', 'the same as mirror add with --allow-anonymous and a derived name').conflicts(
+        RELEASE_FLAGS,
+      ),
     )
     .option('--tier <tier>', 'required with --to-npm: the tier whose packages that registry gets, or all')
     .option('--widen', 'consent to giving a higher tier to a registry that has a lower one')

@@ -5,6 +5,7 @@ import { addTreeCommands } from '../bucket/commands.ts';
 import { addSdkCommands } from '../sdk/commands.ts';
 import { addFleetCommands } from '../fleet/commands.ts';
 import { addInstallerPublication } from '../installer/commands.ts';
+import { addMirrorCommands } from '../mirrors/commands.ts';
 import { addTierCommands } from '../tiers/commands.ts';
 import { addRecoverCommand } from '../recovery/commands.ts';
 import { addReleaseCommands } from '../releases/commands.ts';
@@ -32,6 +33,7 @@ export function addCommands(program: Command, add: AddCommand): void {
   addSigstoreCommands(program, add);
   addTreeCommands(program, add);
   addRegistryCommands(program, add);
+  addMirrorCommands(program, add);
   addRecoverCommand(program, add);
   addStatusCommand(program, add);
   add(

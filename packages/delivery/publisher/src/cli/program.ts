@@ -5,6 +5,7 @@ import { createConsole, type Console, type PublisherEnvironment } from './consol
 import type { Secret } from '@hypersync/registry-client';
 import about from '../../package.json' with { type: 'json' };
 import { writeGitRules } from '../gitignore.ts';
+import type { Workspace } from '../workspace.ts';
 import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
 import { SPELLINGS } from './spellings.ts';
 import { commandCompleter } from './suggested-commands.ts';
@@ -17,15 +18,24 @@ export async function runPublisher(argv: readonly string[], environment: Publish
   const program: Command = await commandTree(environment, async (flags, action) => {
     const complete = commandCompleter(program, flags, defaultWorkspace(environment));
     const console = createConsole(environment, flags.output, complete);
-    try {
-      const [{ readPin }, { withPin }] = [await import('./pin.ts'), await import('../keys/token-pin.ts')];
-      await withPin(await readPin(environment, flags), () => action(contextFor(environment, console, flags)));
-    } catch (thrown) {
+    const fail = (thrown: unknown): void => {
       if (thrown instanceof CommanderError) throw thrown;
       const error = errorFrom(thrown);
       console.error(error);
-      exitCode = error.exitCode;
+      exitCode ||= error.exitCode;
+    };
+    let published: Workspace | undefined;
+    const context = contextFor(environment, console, flags, (workspace) => (published = workspace));
+    try {
+      const [{ readPin }, { withPin }] = [await import('./pin.ts'), await import('../keys/token-pin.ts')];
+      await withPin(await readPin(environment, flags), () => action(context));
+    } catch (thrown) {
+      fail(thrown);
     }
+    // This follows the result, so that a mirror cannot cost a license token, and it also follows a command that has
+    // published and then failed.
+    if (published !== undefined)
+      await (await import('../mirrors/commands.ts')).syncAfterPublication(published).catch(fail);
   });
   try {
     await program.parseAsync(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
@@ -97,13 +107,18 @@ Examples:
   $ hyper-publish publish --passphrase-file ~/passphrase
   $ hyper-publish status
 
-Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
-75 tree is locked, 78 invalid configuration or keys.
+Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable or mirror behind, 70 internal error,
+73 disk full, 75 tree is locked, 78 invalid configuration or keys.
 Secrets are read from files or standard input. Only the credentials of a bucket and the PIN of a token
 (HYPERSYNC_PKCS11_PIN) may be in the environment. Append _FILE to the variable's name to give a path instead.
 `;
 
-function contextFor(environment: PublisherEnvironment, console: Console, flags: CommonFlags): CommandContext {
+function contextFor(
+  environment: PublisherEnvironment,
+  console: Console,
+  flags: CommonFlags,
+  onPublished: (workspace: Workspace) => void,
+): CommandContext {
   const passphrase = async (): Promise<Secret | null> =>
     (await import('./passphrase.ts')).readPassphrase(environment.stdin, flags);
   return {
@@ -126,7 +141,7 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
         // A scheduled metadata renewal may be allowed to write only to the tree.
         console.warning(errorFrom(thrown).message);
       }
-      return workspace;
+      return { ...workspace, onPublished: () => onPublished(workspace) };
     },
     neededPassphrase: async () => {
       const secret = await passphrase();

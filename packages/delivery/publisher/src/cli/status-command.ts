@@ -2,6 +2,8 @@ import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { formatExpiries } from '../expiry.ts';
 import { licenseExpiryPhrase, MAX_LISTED } from '../licenses/status.ts';
+import { describeMirror } from '../mirrors/commands.ts';
+import type { MirrorStatus } from '../mirrors/sync.ts';
 import { describeChannels } from '../publication/publication-plan.ts';
 import { describeBehind } from '../releases/release-lines/behind-stable.ts';
 import type { WorkspaceStatus } from '../status.ts';
@@ -16,14 +18,22 @@ export function addStatusCommand(program: Command, add: AddCommand): void {
     ['hyper-publish status', 'hyper-publish status --output json'],
     async (context) => {
       const { workspaceStatus } = await import('../status.ts');
-      const status = workspaceStatus(await context.workspace({ readOnly: true }));
-      context.console.result({ kind: 'publisher-status', ...status }, formatStatus(status));
-      for (const warning of status.warnings) context.console.warning(warning);
+      const workspace = await context.workspace({ readOnly: true });
+      const status = workspaceStatus(workspace);
+      const mirrors = await (await import('../mirrors/sync.ts')).mirrorStatuses(workspace);
+      const warnings = [...status.warnings, ...mirrors.flatMap(mirrorWarnings)];
+      context.console.result({ kind: 'publisher-status', ...status, mirrors, warnings }, formatStatus(status, mirrors));
+      for (const warning of warnings) context.console.warning(warning);
     },
   );
 }
 
-function formatStatus(status: WorkspaceStatus): string {
+function mirrorWarnings({ name, state }: MirrorStatus): readonly string[] {
+  if (state === 'current') return [];
+  return [`The mirror ${name} ${state === 'behind' ? 'is' : 'may be'} behind. Run: hyper-publish mirror sync ${name}`];
+}
+
+function formatStatus(status: WorkspaceStatus, mirrors: readonly MirrorStatus[]): string {
   const { vendor, registry, release } = status;
   const tiers = status.tiers.map(({ title, published, packages, missing }) => {
     const lacks = missing.length === 0 ? '' : `; lacks ${missing.join(', ')}`;
@@ -36,6 +46,7 @@ function formatStatus(status: WorkspaceStatus): string {
     ...describeBehind(status.behind ?? {}),
     ...installScriptLines(status),
     section('Tiers', tiers),
+    section('Mirrors', mirrors.map(describeMirror)),
     section('Unpublished builds', status.unpublished),
     section('Candidates', status.candidates),
     section('Recalled versions', yanked),

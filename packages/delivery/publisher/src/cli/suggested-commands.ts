@@ -6,7 +6,7 @@ import type { CommonFlags } from './command.ts';
 /** The commands that do not run in this workspace, or run on the machine of a key's holder. */
 const ELSEWHERE = /^(completion|keys ceremony (sign|keygen))$/;
 /** The commands that sign nothing, and so need neither a passphrase nor a PIN. */
-const UNSIGNED = /(^| )(build|diff|export|list|new|show|status)$|^(fleet|installer)$/;
+const UNSIGNED = /(^| )(build|diff|export|list|new|show|status)$|^(fleet|installer|mirror \w+)$/;
 
 /**
  * Returns a function that adds the workspace and the files with the secrets, as the running command got them, to each

@@ -155,6 +155,7 @@ export async function changeCatalog(
     const isRenewal = changed.isMetadataRenewal === true && state === draft.state;
     const wanted = withRootRenewal(workspace, isRenewal ? { ...complete, state: stored } : complete, context);
     const files = dryRun ? 0 : await writeChange(workspace, wanted, context, { ...options, bucket });
+    if (!dryRun && deferralOf(workspace) === undefined) workspace.onPublished?.();
     const result = { plan, written: files > 0, files };
     return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
   } finally {

@@ -26,6 +26,27 @@ export function parseAddress(text: string): URL {
   return url;
 }
 
+/**
+ * Splits a registry's address into its base URL and its scope. An address that ends in `/@owner` names a registry that
+ * accepts only that scope.
+ * @throws HS-1405 if the address is not acceptable.
+ */
+export function splitAddress(text: string): { readonly base: URL; readonly scope: string | null } {
+  const base = parseAddress(text);
+  const [, path, scope] = /^(.*)\/@([^/]*)$/.exec(base.pathname) ?? [];
+  if (path === undefined || scope === undefined) return { base, scope: null };
+  if (!/^[a-z0-9][\w-]{0,63}$/i.test(scope)) throw refuse(text, 'ends in a malformed scope');
+  base.pathname = path;
+  return { base, scope: scope.toLowerCase() };
+}
+
+/** Returns a package's name in a registry that demands a scope: `@hypersync/x` becomes `@scope/hypersync-x`. */
+export function nameInScope(name: string, scope: string | null): string {
+  if (scope === null) return name;
+  const own = splitName(name);
+  return `@${scope}/${own.scope}-${own.base}`;
+}
+
 /** Matches 127.0.0.0/8, ::1 and localhost. `URL` has already normalized forms such as 0x7f.1 and 2130706433. */
 export function isLoopback(hostname: string): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(hostname);
@@ -51,7 +72,7 @@ export function appendPath(base: URL, path: string): URL {
   return url;
 }
 
-const SCOPED_NAME = /^@([a-z0-9][a-z0-9-]{0,63})\/([a-z0-9][a-z0-9-]{0,100})$/;
+const SCOPED_NAME = /^@([a-z0-9][a-z0-9_-]{0,63})\/([a-z0-9][a-z0-9-]{0,100})$/;
 const VERSION = /^(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})\.(0|[1-9]\d{0,9})(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$/;
 const METADATA_PATH = /^[A-Za-z0-9_][A-Za-z0-9._-]*(\/[A-Za-z0-9_][A-Za-z0-9._-]*)*$/;
 

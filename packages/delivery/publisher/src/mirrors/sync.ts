@@ -1,0 +1,182 @@
+/** @file The operations on a workspace's mirrors: add one, bring them up to date, and report their lag. */
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import {
+  METADATA_PACKAGE,
+  nameInScope,
+  NpmTarget,
+  runCredentialCommand,
+  secretOf,
+  type NetworkLimits,
+} from '@hypersync/registry-client';
+import { pushPublication } from '../clone/push.ts';
+import { lockTree } from '../tree/tree-lock.ts';
+import { isInterrupted } from '../tree/tree-transaction.ts';
+import { readHeads } from '../tree/tuf-author.ts';
+import type { Workspace } from '../workspace.ts';
+import { lagOf, readMirror } from './compare.ts';
+import { mirrorContent, type MirrorContent } from './content.ts';
+import { readLogin, readMirrors, saveMirror, type Mirror, type MirrorLogin } from './registered.ts';
+import { updateMirror, type MirrorUpdate } from './update.ts';
+
+/** A mirror and how it compares with the workspace. */
+export interface MirrorStatus extends Mirror {
+  /** `unknown` means that the mirror could not be compared. */
+  readonly state: 'current' | 'behind' | 'unknown';
+  /** In what the mirror is behind, or why it could not be compared. */
+  readonly lag: readonly string[];
+}
+
+const FOR_UPDATES: NetworkLimits = { idleTimeoutMs: 60_000, retries: 2 };
+const FOR_STATUS: NetworkLimits = { connectTimeoutMs: 5000, idleTimeoutMs: 10_000, retries: 0 };
+
+/**
+ * Registers a mirror, or changes the one with its name, and fills it. Nothing is registered unless the registry accepts
+ * the credential and can hold the tier.
+ * @param options.login Null keeps the credential that the mirror has.
+ * @param options.widen Consents to giving a higher tier to a registry that was filled for a lower one.
+ * @throws HS-1766 if another mirror has the address, or HS-1765 if the mirror is registered but could not be filled.
+ */
+export async function addMirror(
+  workspace: Workspace,
+  mirror: Mirror,
+  { login: given, widen }: { readonly login: MirrorLogin | null; readonly widen: boolean },
+): Promise<MirrorUpdate> {
+  const twin = readMirrors(workspace).find(
+    ({ name, address }) => (name === mirror.name) !== (address === mirror.address),
+  );
+  if (twin !== undefined) {
+    throw new HyperSyncError(codes.mirrorRefused, `${twin.address} is already the mirror ${twin.name}.`, {
+      hint: `To change that mirror, repeat its name and its address. To replace it, first run: hyper-publish mirror remove ${twin.name}`,
+    });
+  }
+  const login = given ?? readLogin(workspace, mirror) ?? { token: null, command: null };
+  using target = await connect(workspace, mirror, login, FOR_UPDATES);
+  if (isPublished(workspace)) await readMirror(target, mirror, await lockedContent(workspace, mirror), widen);
+  else await target.list(nameInScope(METADATA_PACKAGE, target.scope));
+  saveMirror(workspace, mirror, login);
+  const [update = { published: [], existing: [] }] = await syncMirrors(workspace, [mirror], widen);
+  return update;
+}
+
+/**
+ * Brings mirrors up to date, all at once, so that one that hangs delays no other. Before the first publication it does
+ * nothing.
+ * @throws HS-1765, which names each mirror that is behind.
+ */
+export async function syncMirrors(
+  workspace: Workspace,
+  mirrors: readonly Mirror[],
+  widen = false,
+): Promise<readonly MirrorUpdate[]> {
+  if (mirrors.length === 0 || !isPublished(workspace)) return [];
+  let contents: readonly MirrorContent[];
+  try {
+    contents = await withTreeLock(workspace, async () => {
+      pushPublication(workspace);
+      return Promise.all(mirrors.map(({ tier }) => mirrorContent(workspace, tier)));
+    });
+  } catch (thrown) {
+    throw behind([{ mirrors, error: errorFrom(thrown) }]);
+  }
+  const outcomes = await Promise.allSettled(
+    mirrors.map(async (mirror, index) => {
+      const content = contents[index] as MirrorContent;
+      using target = await connect(workspace, mirror, requireLogin(workspace, mirror), FOR_UPDATES);
+      return await updateMirror(
+        workspace,
+        { mirror, target },
+        content,
+        await readMirror(target, mirror, content, widen),
+      );
+    }),
+  );
+  // The lock is not held meanwhile, because a slow mirror must not delay a recall. This update may therefore have
+  // overwritten the tags of a later one.
+  if (readHeads(workspace.paths.tree).timestamp?.version !== contents[0]?.timestamp)
+    return syncMirrors(workspace, mirrors, widen);
+  const failures = outcomes.flatMap((outcome, index) =>
+    outcome.status === 'rejected'
+      ? [{ mirrors: mirrors.slice(index, index + 1), error: errorFrom(outcome.reason) }]
+      : [],
+  );
+  if (failures.length > 0) throw behind(failures);
+  return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+}
+
+/** Asks each mirror what it has. It takes no lock, writes nothing, and reports a failure as the state `unknown`. */
+export function mirrorStatuses(workspace: Workspace): Promise<readonly MirrorStatus[]> {
+  const statusOf = async (mirror: Mirror): Promise<MirrorStatus> => {
+    if (!isPublished(workspace)) return { ...mirror, state: 'current', lag: [] };
+    try {
+      const content = await mirrorContent(workspace, mirror.tier);
+      using target = await connect(workspace, mirror, requireLogin(workspace, mirror), FOR_STATUS);
+      const lag = lagOf(await readMirror(target, mirror, content), content);
+      return { ...mirror, state: lag.length === 0 ? 'current' : 'behind', lag };
+    } catch (thrown) {
+      return { ...mirror, state: 'unknown', lag: [errorFrom(thrown).message] };
+    }
+  };
+  return Promise.all(readMirrors(workspace).map(statusOf));
+}
+
+/** Reads what a mirror must hold, while no publication changes the tree. */
+function lockedContent(workspace: Workspace, { tier }: Mirror): Promise<MirrorContent> {
+  return withTreeLock(workspace, () => mirrorContent(workspace, tier));
+}
+
+async function withTreeLock<T>({ paths }: Workspace, read: () => Promise<T>): Promise<T> {
+  const unlock = await lockTree(paths.tree);
+  try {
+    if (!isInterrupted(paths.tree)) return await read();
+    throw new HyperSyncError(codes.treeInconsistent, 'A publication was interrupted.', {
+      hint: 'Complete it with hyper-publish publish --renew.',
+    });
+  } finally {
+    unlock();
+  }
+}
+
+function isPublished({ paths }: Workspace): boolean {
+  return readHeads(paths.tree).timestamp !== null;
+}
+
+function requireLogin(workspace: Workspace, mirror: Mirror): MirrorLogin {
+  const login = readLogin(workspace, mirror);
+  if (login !== null) return login;
+  throw new HyperSyncError(codes.mirrorRefused, `keys/mirrors/ has no credential for ${mirror.address}.`, {
+    hint: 'Add the mirror again with its credential. In CI, update the secret that holds keys/.',
+  });
+}
+
+async function connect(
+  { env: environment = process.env }: Workspace,
+  { address }: Mirror,
+  { token, command }: MirrorLogin,
+  network: NetworkLimits,
+): Promise<NpmTarget> {
+  const stored = token === null ? null : secretOf(token);
+  return new NpmTarget({
+    address,
+    token: command === null ? stored : await runCredentialCommand(command, { environment }),
+    environment,
+    network,
+  });
+}
+
+function behind(failures: readonly { mirrors: readonly Mirror[]; error: HyperSyncError }[]): HyperSyncError {
+  const lines = failures.map(({ mirrors, error }) => {
+    const names = mirrors.map(({ name, address }) => `${name} (${address})`).join(', ');
+    return `${mirrors.length === 1 ? `The mirror ${names} is` : `The mirrors ${names} are`} behind. ${error.code}: ${error.message}`;
+  });
+  const advice = [...new Set(failures.map(({ error }) => adviceFor(error)))].join(' ');
+  return new HyperSyncError(codes.mirrorBehind, lines.join('\n  '), {
+    hint: `The workspace has the change. ${advice} Then run: hyper-publish mirror sync`,
+    details: { mirrors: failures.flatMap(({ mirrors }) => mirrors.map(({ name }) => name)).join(', ') },
+  });
+}
+
+function adviceFor({ code, hint }: HyperSyncError): string {
+  return code === codes.registryUnauthorized
+    ? 'Give the mirror a valid credential by repeating hyper-publish mirror add.'
+    : hint;
+}
