@@ -14,7 +14,7 @@ job_quickstart() {
 
 job_check() {
   install_conda lint "${LINT_PACKAGES[@]}"
-  actionlint
+  actionlint .github/workflows/* deployment/registry/publish.yaml
   npm test -s -- check tidy
 }
 

@@ -1,21 +1,23 @@
 /**
  * @file Writes `deployment/dist`, the generated part of the npm package: the vendor's programs as JavaScript, because
  * Node.js does not strip types under `node_modules`, the sandbox in which plugins are checked,
- * and the archive of the sources that they build from.
+ * the archive of the sources that they build from, the commit of those sources, and the programs' license notices.
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { createSync } from 'tar';
 import { SOURCES_ARCHIVE } from '../../packages/delivery/publisher/src/build/checkout.ts';
+import { NOTICES_FILE, thirdPartyNotices } from '../../packages/delivery/publisher/src/build/notices.ts';
 import { bundleSandbox, SANDBOX_FILE } from '../../packages/delivery/publisher/src/build/plugin-sandbox.ts';
+import { checkoutRevision, REVISION_FILE } from '../../packages/delivery/publisher/src/build/source-revision.ts';
 import { buildInputs } from './build-inputs.ts';
 
 const checkout = join(import.meta.dirname, '..', '..');
 const dist = join(checkout, 'deployment', 'dist');
 
 rmSync(dist, { recursive: true, force: true });
-await build({
+const { output } = await build({
   cwd: checkout,
   input: { 'hyper-publish': 'packages/delivery/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
   platform: 'node',
@@ -31,6 +33,9 @@ await build({
     comments: { legal: true },
   },
 });
+const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+writeFileSync(join(dist, NOTICES_FILE), (await thirdPartyNotices(modules))!);
+writeFileSync(join(checkout, REVISION_FILE), JSON.stringify(checkoutRevision(checkout)));
 writeFileSync(join(checkout, SANDBOX_FILE), JSON.stringify(await bundleSandbox(checkout)));
 createSync(
   {

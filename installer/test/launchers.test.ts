@@ -112,8 +112,9 @@ it('refuses an installation whose launcher cannot start the runtime', async () =
   expect(existsSync(join(host.root, 'current'))).toBe(false);
 });
 
-it('restores its bundled Node.js, and keeps it while running on it', async () => {
+it('restores its bundled Node.js, and keeps it and its license while running on it', async () => {
   const [brought, own] = [nodeAt('brought'), join(host.root, 'bin/nodejs')];
+  writeFileSync(`${brought}.LICENSE`, 'The license of Node.js.');
   use({ nodePath: brought, bringsNode: true });
   await host.run('--tier', 'core');
   writeFileSync(own, 'damaged');
@@ -122,4 +123,5 @@ it('restores its bundled Node.js, and keeps it while running on it', async () =>
   use({ nodePath: own });
   for (const command of ['upgrade', 'prune']) expect((await host.run(command)).code).toBe(0);
   expect(runKept()).toMatch(/^first /);
+  expect(readFileSync(`${own}.LICENSE`, 'utf8')).toBe('The license of Node.js.');
 });

@@ -9,4 +9,6 @@ export function installNodeWrapper(root: string, platform: string, node: string)
   const folder = join(root, 'node_modules', `node-${platform}`, 'bin');
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'node'), `#!/bin/sh\nexec '${node}' "$@"\n`, { mode: 0o755 });
+  writeFileSync(join(folder, '../LICENSE'), 'The license of Node.js.\n');
+  writeFileSync(join(folder, '../package.json'), JSON.stringify({ name: `node-${platform}`, version: '26.0.0' }));
 }

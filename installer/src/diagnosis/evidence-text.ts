@@ -1,3 +1,4 @@
+import { UNNAMED_SOURCE } from '@hypersync/manifest';
 import type { AdditionalEvidence, AdmittedEvidence } from '@hypersync/trust';
 
 interface AdmittedPackage {
@@ -15,7 +16,8 @@ export function evidenceLines({
   additionalEvidence: more,
 }: AdmittedPackage): readonly string[] {
   const { keys, provenance } = evidence;
-  const built = provenance === null ? '' : `, built by ${provenance.builder} from ${provenance.source}`;
+  const from = provenance === null || provenance.source === UNNAMED_SOURCE ? '' : ` from ${provenance.source}`;
+  const built = provenance === null ? '' : `, built by ${provenance.builder}${from}`;
   const head = `  ${name} ${version}: key ${keys.join(', ')}${built}`;
   if (more === undefined) return [head];
   const details = [

@@ -1,7 +1,7 @@
 // The VitePress settings. `hyper-publish manual` copies this folder to `.vitepress`, and the manual to `pages`. These
 // files are plain JavaScript because the types of VitePress are not installed in a checkout.
-import { cpSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { markdown } from './markdown.mjs';
 import { navigationOf } from './navigation.mjs';
 
@@ -17,6 +17,18 @@ const miniSearch = {
     // A number that is one digit off is another error code.
     fuzzy: (term) => (/\d/.test(term) ? false : 0.2),
     boostDocument: (id) => (/\/(errors|reference|benchmarks|runtime|CHANGELOG|changelog)\b/.test(id) ? 0.4 : 1),
+  },
+};
+
+const MERMAID = 'node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js';
+
+/** Lists the modules that browsers get, from which `hyper-publish manual` writes the license notices. */
+const listModules = {
+  name: 'list-modules',
+  apply: ({ build }) => !build?.ssr,
+  generateBundle(_options, files) {
+    const modules = Object.values(files).flatMap((file) => file.moduleIds ?? []);
+    writeFileSync('modules.json', JSON.stringify([...modules, resolve(MERMAID)]));
   },
 };
 
@@ -38,9 +50,9 @@ export default {
     outline: [2, 3],
     search: { provider: 'local', options: { detailedView: true, miniSearch } },
   },
-  vite: { build: { reportCompressedSize: false, chunkSizeWarningLimit: Infinity } },
+  vite: { plugins: [listModules], build: { reportCompressedSize: false, chunkSizeWarningLimit: Infinity } },
   buildEnd({ outDir }) {
     cpSync('pages', outDir, { recursive: true, filter: (path) => !path.endsWith('.md') });
-    cpSync('node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js', join(outDir, 'mermaid.js'));
+    cpSync(MERMAID, join(outDir, 'mermaid.js'));
   },
 };

@@ -1,6 +1,7 @@
 /** @file Bundles the programs into `deployment/`, where they run without an installation or the vendor's registry. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { NOTICES_FILE, thirdPartyNotices } from '@hypersync/publisher/notices';
 import { rolldown, type OutputOptions } from 'rolldown';
 
 export const DEPLOYMENT: string = join(import.meta.dirname, '../../../deployment');
@@ -31,10 +32,22 @@ export async function bundlePrograms(): Promise<ReadonlyMap<string, string>> {
     bundle('main', 'helm/generated/controller', CONTROLLER),
     ...['configure', 'pre-stop', 'wait'].map((program) => bundle(program, 'helm/generated/pod')),
   ]);
-  return new Map(bundles.flat());
+  const files = new Map(bundles.flat().map(({ path, code }) => [path, code]));
+  for (const folder of FOLDERS) {
+    const chunks = bundles.flat().filter(({ path }) => path.startsWith(`${folder}/`));
+    const notices = await thirdPartyNotices(chunks.flatMap(({ modules }) => modules));
+    if (notices !== null) files.set(`${folder}/${NOTICES_FILE}`, notices);
+  }
+  return files;
 }
 
-async function bundle(program: string, folder: string, options: OutputOptions = {}): Promise<[string, string][]> {
+interface Chunk {
+  readonly path: string;
+  readonly code: string;
+  readonly modules: readonly string[];
+}
+
+async function bundle(program: string, folder: string, options: OutputOptions = {}): Promise<Chunk[]> {
   await using build = await rolldown({
     cwd: import.meta.dirname,
     input: `src/programs/${program}.ts`,
@@ -46,7 +59,9 @@ async function bundle(program: string, folder: string, options: OutputOptions = 
     comments: { legal: true, annotation: false, jsdoc: false },
     ...options,
   });
-  return output.flatMap((file) => (file.type === 'chunk' ? [[`${folder}/${file.fileName}`, file.code]] : []));
+  return output.flatMap((file) =>
+    file.type === 'chunk' ? [{ path: `${folder}/${file.fileName}`, code: file.code, modules: file.moduleIds }] : [],
+  );
 }
 
 if (import.meta.main) {

@@ -69,6 +69,8 @@ async function publishInstaller(release: Release, checkout: Checkout, it: Deploy
   using modules = new Scratch();
   mkdirSync(join(modules.path, `node-${platform}/bin`), { recursive: true });
   writeFileSync(join(modules.path, `node-${platform}/bin/node`), '#!/bin/sh\n');
+  writeFileSync(join(modules.path, `node-${platform}/LICENSE`), 'The license of Node.js.\n');
+  writeFileSync(join(modules.path, `node-${platform}/package.json`), '{"version":"26.0.0"}');
   const vendor = new Deployment(it.directory, it.shell.with({ NODE_PATH: modules.path }));
   await vendor.publish(checkout, 'installer', 'publish', '--platforms', platform);
 }

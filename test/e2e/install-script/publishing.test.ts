@@ -5,6 +5,7 @@ import { sha256Hex } from '@hypersync/base';
 import { backup, fsck } from '@hypersync/registry';
 import { expect, it } from 'vitest';
 import { workspaceStatus } from '../../../packages/delivery/publisher/src/index.ts';
+import { cycloneDxViolations } from '../../../packages/delivery/publisher/test/build/cyclonedx.ts';
 import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { PLATFORM, publishInstaller, serve, setInstaller, toyVendor } from './toy-installer.ts';
 
@@ -23,6 +24,13 @@ it('one command publishes install.sh and the installer, which need no license, a
   });
   expect((await fetch(`${url}/install.sh`)).headers.get('cache-control')).toBe('public, no-cache');
   expect((await publishInstaller(vendor)).json()).toMatchObject({ changed: false, written: false, sequence: 1 });
+
+  const { stdout: sbom } = await runCli(vendor, ['release', 'sbom', '1']);
+  expect(cycloneDxViolations(sbom)).toEqual([]);
+  expect(JSON.parse(sbom).dependencies).toContainEqual({
+    ref: 'pkg:npm/%40hypersync/installer@0.1.0',
+    dependsOn: [`pkg:generic/node@26.0.0?platform=${PLATFORM}`],
+  });
 
   const withdrawn = await publishInstaller(vendor, '--platforms', 'none');
   expect(withdrawn.json()).toMatchObject({ changed: true, sequence: 1, downloads: [] });

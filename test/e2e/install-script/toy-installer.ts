@@ -7,6 +7,7 @@ import { publishedVendor } from '../../../packages/delivery/publisher/test/publi
 import { runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import type { VendorBox } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { BackgroundProcess, type CompletedProcess } from '../../harness/process.ts';
+import { installNodeWrapper } from '../node-wrapper.ts';
 
 export const PLATFORM = `linux-${process.arch}`;
 
@@ -30,7 +31,7 @@ export async function toyVendor(env: Readonly<Record<string, string | undefined>
   const vendor = await publishedVendor(env);
   const at = (path: string): string => join(vendor.checkout, path);
   writeFile(at('installer/package.json'), '{"name":"@hypersync/installer","version":"0.1.0","type":"module"}');
-  writeFile(at(`node_modules/node-${PLATFORM}/bin/node`), `#!/bin/sh\nexec '${process.execPath}' "$@"\n`);
+  installNodeWrapper(vendor.checkout, PLATFORM, process.execPath);
   setInstaller(vendor, 'first');
   return vendor;
 }

@@ -23,7 +23,13 @@ export type {
   TierManifest,
 } from './tier-manifest.ts';
 export { parseTierManifest } from './tier-manifest.ts';
-export { parseSignerPolicy, type PackageRule, type SignerKey, type SignerPolicy } from './signer-policy.ts';
+export {
+  parseSignerPolicy,
+  UNNAMED_SOURCE,
+  type PackageRule,
+  type SignerKey,
+  type SignerPolicy,
+} from './signer-policy.ts';
 export { parseRevocationList, yankOf, type Revocation, type RevocationList, type YankLevel } from './revocations.ts';
 export { parseLockFile, serializeLockFile, type LockedArtifact, type LockFile } from './lock-file.ts';
 export { loadCatalog } from './catalog/catalog.ts';

@@ -14,6 +14,8 @@ export interface InstallerDownload {
   readonly platform: string;
   readonly sha512: string;
   readonly size: number;
+  /** The version of its Node.js. */
+  readonly node?: string;
 }
 
 /** The text of `install.sh`, and the installer that it downloads for each platform. */
@@ -26,7 +28,12 @@ const isPlatform = (value: unknown): value is string => typeof value === 'string
 const isInstallScript = shape.record<InstallScript>({
   script: shape.textUpTo(MAX_INSTALL_SCRIPT_BYTES),
   downloads: shape.list(
-    shape.record<InstallerDownload>({ platform: isPlatform, sha512: isSha512Hex, size: shape.count }),
+    shape.record<InstallerDownload>({
+      platform: isPlatform,
+      sha512: isSha512Hex,
+      size: shape.count,
+      node: shape.optional(shape.text),
+    }),
   ),
 });
 

@@ -9,6 +9,9 @@ export interface SignerKey {
   readonly revoked: boolean;
 }
 
+/** The `source` of a vendor that has named no repository for all its packages. The word is SPDX's for "not stated". */
+export const UNNAMED_SOURCE = 'NOASSERTION';
+
 /** The evidence required for one package. All values are matched exactly, without patterns. */
 export interface PackageRule {
   /** The npm package name. */

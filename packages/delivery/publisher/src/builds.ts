@@ -10,7 +10,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
-import { anyText, count, isObject, list, nullable, oneOf, optional, record } from '@hypersync/base/shape';
+import { anyText, count, decode, isObject, list, nullable, oneOf, optional, record } from '@hypersync/base/shape';
 import type { Catalog } from '@hypersync/manifest';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import {
@@ -23,11 +23,18 @@ import {
 import { withCheckout } from './build/checkout.ts';
 import { findRuntimeSource } from './build/layout.ts';
 import { typesOfLibraries } from './build/libraries.ts';
-import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
+import { isFolderArgument, readMechanismFolder, type MechanismFolder } from './build/mechanism-folder.ts';
 import { withSandbox } from './build/plugin-sandbox.ts';
 import { buildSdk } from './build/sdk-package.ts';
 import { findSdkSources, type SdkSource } from './build/sdk-sources.ts';
 import { isSameArchive } from './build/tarball.ts';
+import {
+  checkoutRevision,
+  describeRevision,
+  isSourceRevision,
+  mechanismRevision,
+  type SourceRevision,
+} from './build/source-revision.ts';
 import { isVersion } from './build/version.ts';
 import { placementIn, type Placement } from './releases/placement.ts';
 import { readState } from './tree/catalog-state.ts';
@@ -46,6 +53,8 @@ export interface StoredBuild extends BuiltArtifact {
   readonly placement?: Placement;
   /** The `checkDigest` with which a plugin has passed its check. Builds of releases up to 0.4.0 have none. */
   readonly checked?: string;
+  /** Where the sources came from, for the provenance. Builds of releases up to 0.5.0 do not say. */
+  readonly sources?: readonly SourceRevision[];
 }
 
 /** The options of {@link buildPackages}. */
@@ -83,6 +92,7 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   const folders = named.filter(isFolderArgument).map(readMechanismFolder);
   const catalog = catalogOf(workspace, folders);
   const made = await withCheckout(options.source, async (checkout) => {
+    const withSources = sourceRecorder(workspace, options.source, folders);
     const sources = findSdkSources(checkout);
     const { ids, libraries } = select(checkout, sources, named, options.sdk ?? false);
     const types = await typesOfLibraries(
@@ -110,7 +120,7 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
         made.push(await buildPlugin({ ...common, directory, entry, settings: placementIn(catalog, entry.id) }));
       }
     });
-    return [...made, ...(await buildSdk(libraries, { checkout, sources, types, onBuild, ...stamp }))];
+    return [...made, ...(await buildSdk(libraries, { checkout, sources, types, onBuild, ...stamp }))].map(withSources);
   });
   const placed = made.map((build) => {
     const placement = build.mechanism === null ? null : placementIn(catalog, build.mechanism);
@@ -121,6 +131,21 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }
   return stored;
+}
+
+/** Reads the revisions of the sources before they are built, and returns a function that adds them to a build. */
+function sourceRecorder(
+  workspace: Workspace,
+  source: string,
+  folders: readonly MechanismFolder[],
+): (build: StoredBuild) => StoredBuild {
+  const ours = checkoutRevision(source);
+  const theirs = new Map<string | null, SourceRevision>(
+    folders.map(({ directory, entry }) => [entry.id, mechanismRevision(directory, workspace.directory)]),
+  );
+  for (const [id, revision] of [['HyperSync', ours] as const, ...theirs])
+    workspace.onProgress({ step: 'source', detail: `${id}: ${describeRevision(revision)}` });
+  return (build) => ({ ...build, sources: [theirs.get(build.mechanism) ?? [], ours].flat() });
 }
 
 /** Stores the builds that change no published version. The lock keeps a publication from slipping in between. */
@@ -143,7 +168,10 @@ async function storeBuilds(
         onSkipped?.(build);
         continue;
       }
-      storeBuild(workspace, build);
+      // A published version keeps the sources that its provenance names, also if a later commit gives the same bytes.
+      const first = published === undefined ? null : findBuild(workspace, build);
+      const { sources: _sources, ...rest } = build;
+      storeBuild(workspace, first === null ? build : { ...rest, ...(first.sources && { sources: first.sources }) });
       stored.push(build);
     }
     return stored;
@@ -247,6 +275,7 @@ const BUILD_FACTS = record<BuildFacts>({
   // The fields of a placement depend on the release that stored the build.
   placement: optional((value): value is Placement => isObject(value)),
   checked: optional(anyText),
+  sources: optional(list(isSourceRevision)),
 });
 
 /**
@@ -267,6 +296,16 @@ export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildF
         hint: 'Delete the file, and run hyper-publish build again.',
       });
     });
+}
+
+/** Returns the stored build of a version if it has these bytes. A damaged one must not block a revocation. */
+export function findBuild(
+  { paths }: Pick<Workspace, 'paths'>,
+  { name, version, sha512 }: Pick<BuildFacts, 'name' | 'version' | 'sha512'>,
+): BuildFacts | null {
+  const path = join(paths.builds, `${fileBase(name, version)}.json`);
+  const facts = decode(readBounded(path, Infinity) ?? new Uint8Array(), BUILD_FACTS, LIMITS.manifestBytes);
+  return facts?.sha512 === sha512 ? facts : null;
 }
 
 /**

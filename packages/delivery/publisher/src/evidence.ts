@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { sha256Hex, sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
+import { fromUtf8, sha256Hex, sha512Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
 import { bundleBytes, packageUrl, PREDICATE_TYPE, STATEMENT_TYPE } from '@hypersync/trust';
 // The package's index also loads an HTTP client, which would slow down the start of every command.
 import { DSSEBundleBuilder } from '@sigstore/sign/dist/bundler/dsse.js';
+import type { SourceRevision } from './build/source-revision.ts';
 import type { Signer } from './signer.ts';
 import type { VendorFacts } from './workspace.ts';
 
@@ -11,19 +12,29 @@ export interface StatementSubject {
   readonly name: string;
   readonly version: string;
   readonly tarball: Uint8Array;
+  readonly sources?: readonly SourceRevision[] | undefined;
 }
 
 /**
  * Creates an in-toto statement with SLSA v1 provenance, using the builder and source that the signer policy requires.
+ * That source is the same for all versions, so the revisions of this version have fields of their own.
  */
 export function provenanceStatement(subject: StatementSubject, vendor: VendorFacts): unknown {
   // Installers require exactly one subject and check its SHA-512. cosign hashes a given file with SHA-256.
   const digest = { sha256: sha256Hex(subject.tarball), sha512: sha512Hex(subject.tarball) };
+  const { sources = [] } = subject;
   const buildDefinition = {
     buildType: 'https://hypersync.io/build-types/reproducible-bundle/v1',
     externalParameters: { source: { uri: vendor.source }, package: subject.name, version: subject.version },
-    internalParameters: {},
-    resolvedDependencies: [],
+    internalParameters: { sources },
+    // A commit is the digest of the sources only if they had no other changes.
+    resolvedDependencies: sources
+      .filter(({ commit, uncommittedChanges }) => commit !== null && !uncommittedChanges)
+      .map(({ name, repository, commit }) => ({
+        name,
+        ...(repository !== null && { uri: `git+${repository}@${commit}` }),
+        digest: { gitCommit: commit },
+      })),
   };
   return {
     _type: STATEMENT_TYPE,
@@ -55,6 +66,20 @@ export async function signStatement(statement: Uint8Array, signer: Signer): Prom
   // nor the key's fingerprint. Installers select the key by the hint.
   for (const signature of bundle.content.dsseEnvelope.signatures) signature.keyid = '';
   return bundleBytes(bundle);
+}
+
+/** Returns the statement of a bundle whose signature or digest has been verified. */
+export function statementIn(bundle: Uint8Array): Uint8Array {
+  const { dsseEnvelope } = JSON.parse(fromUtf8(bundle)) as { dsseEnvelope: { payload: string } };
+  return Buffer.from(dsseEnvelope.payload, 'base64');
+}
+
+/** Returns the sources that a statement of {@link provenanceStatement} names. */
+export function sourcesIn(statement: Uint8Array): readonly SourceRevision[] {
+  const { predicate } = JSON.parse(fromUtf8(statement)) as {
+    predicate: { buildDefinition: { internalParameters: Pick<StatementSubject, 'sources'> } };
+  };
+  return predicate.buildDefinition.internalParameters.sources ?? [];
 }
 
 /** Returns the npm ID of a registry key: the unpadded base64 SHA-256 of its SPKI. */

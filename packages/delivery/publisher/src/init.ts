@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
+import { UNNAMED_SOURCE } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { makeTreeReadable } from './tree/tree-modes.ts';
 import { diskError, writeDurably } from './durable-files.ts';
@@ -55,7 +56,7 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   checkPassphrase(options.passphrase);
   const tokenRoles = rolesInToken(options);
   const builder = options.builder ?? `${options.registry}/builders/hyper-publish`;
-  const source = options.source ?? `${options.registry}/source`;
+  const source = options.source ?? UNNAMED_SOURCE;
   const facts = { vendor: options.vendor, registry: options.registry, builder, source };
   checkNewFacts(facts);
   const paths = workspacePaths(directory);

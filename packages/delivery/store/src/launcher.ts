@@ -33,6 +33,7 @@ export interface Launcher extends LauncherNode {
 }
 
 const MODE = 0o755;
+const NODE_LICENSE = `${OWN_NODE}.LICENSE`;
 const MAX_SCRIPT_BYTES = 1 << 14;
 
 /** Returns the path of the Node.js binary that is copied into an installation. */
@@ -44,7 +45,16 @@ export async function keepLauncher(fs: FileSystem, layout: Layout, launcher: Lau
   if (installer !== null && !isCopied) await writeInstaller(fs, layout, installer);
   if (files.size > 0) await replaceFiles(fs, layout.bin, files, MODE);
   if (installer !== null) removeOtherInstallers(fs, layout, [installer.name, previous?.name]);
-  if (!launcher.keepNode && launcher.entry !== null) removeTree(fs, ownNodePath(layout.root));
+  if (launcher.keepNode) await keepNodeLicense(fs, layout, launcher.node);
+  else if (launcher.entry !== null)
+    for (const name of [OWN_NODE, NODE_LICENSE]) removeTree(fs, `${layout.bin}/${name}`);
+}
+
+/** Copies the license that a single-file installer has beside its Node.js. */
+async function keepNodeLicense(fs: FileSystem, layout: Layout, node: string): Promise<void> {
+  const license = { copyOf: `${node}.LICENSE` };
+  if (fs.stat(license.copyOf) === null || hasContent(fs, `${layout.bin}/${NODE_LICENSE}`, license)) return;
+  await replaceFiles(fs, layout.bin, new Map([[NODE_LICENSE, license]]), 0o644);
 }
 
 /**

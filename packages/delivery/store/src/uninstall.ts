@@ -31,7 +31,7 @@ const ownEntries = (layout: Layout): readonly (readonly [folder: string, names: 
   [`${layout.root}/source`, /^(source\.json|ca\.crt|token|bundle\.tgz)$/],
   [layout.receipts, TEMPORARY],
   [layout.installer, COPY_NAME],
-  [layout.bin, /^(hypersync|hyper-install|nodejs)$/],
+  [layout.bin, /^(hypersync|hyper-install|nodejs(\.LICENSE)?)$/],
   [layout.locks, /^(generation-\d+|owner|write)$/],
 ];
 

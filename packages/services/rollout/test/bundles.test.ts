@@ -6,7 +6,7 @@ import { bundlePrograms, DEPLOYMENT, FOLDERS } from '../generate.ts';
 it('the bundles in deployment/ are those of the sources', async () => {
   const bundles = await bundlePrograms();
   const paths = globSync(
-    FOLDERS.map((folder) => `${folder}/**/*.mjs`),
+    FOLDERS.map((folder) => `${folder}/**/{*.mjs,THIRD-PARTY-NOTICES}`),
     { cwd: DEPLOYMENT },
   );
   expect(paths.sort(), 'Run npm run docs.').toEqual([...bundles.keys()].sort());

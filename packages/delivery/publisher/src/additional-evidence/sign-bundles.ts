@@ -10,7 +10,7 @@ import {
 } from '@hypersync/manifest';
 import { verifyEvidence, verifySigstoreBundle, type ArtifactRules, type ExpectedSigner } from '@hypersync/trust';
 import { isQuarantined, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
-import { signStatement } from '../evidence.ts';
+import { signStatement, statementIn } from '../evidence.ts';
 import { matchingBuild, workspaceRules } from '../publication/genuine-tarball.ts';
 import { newestSigner, type Keyring } from '../keyring.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
@@ -122,12 +122,6 @@ function isWitnessed(
 
 function publicKeyOf(spki: string): KeyObject {
   return createPublicKey({ key: Buffer.from(spki, 'base64'), format: 'der', type: 'spki' });
-}
-
-/** Returns the statement of a bundle that has been verified. */
-function statementIn(bundle: Uint8Array): Uint8Array {
-  const { dsseEnvelope } = JSON.parse(fromUtf8(bundle)) as { dsseEnvelope: { payload: string } };
-  return Buffer.from(dsseEnvelope.payload, 'base64');
 }
 
 function nullIfRejected<T>(verify: () => T): T | null {

@@ -9,8 +9,9 @@ import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
+import { NOTICES_FILE, thirdPartyNotices } from './notices.ts';
 import { bundlePlugin, type PluginRequest } from './plugin-bundle.ts';
-import { softwareBillOfMaterials } from './sbom.ts';
+import { SBOM_FILE, softwareBillOfMaterials } from './sbom.ts';
 import { packTarball } from './tarball.ts';
 
 /** A package ready to be signed and published. */
@@ -64,7 +65,7 @@ export async function buildPlugin(
     kind: 'plugin',
     replace: new Map(),
   });
-  const files = filesWithLibraries(request, subject, modules, libraries);
+  const files = await filesWithLibraries(request, subject, modules, libraries);
   files.set('plugin.mjs', bytes);
   files.set('descriptor.json', file);
   for (const path of formatFiles(formatsOf(descriptor))) files.set(path, toUtf8('\n'));
@@ -107,7 +108,7 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, kind: 'program', replace });
-  const files = filesWithLibraries(request, subject, [...modules], libraries);
+  const files = await filesWithLibraries(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));
   for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
@@ -207,27 +208,32 @@ export function runtimeInterfaceRange(checkout: string): string {
 }
 
 /** Returns the common files and the libraries of a plugin or the runtime, which have no dependencies. */
-function filesWithLibraries(
+async function filesWithLibraries(
   request: BuildRequest,
   subject: SourcePackage,
   modules: readonly string[],
   { exports, ...libraries }: Libraries,
-): Map<string, Uint8Array> {
-  const files = commonFiles(request, subject, [...modules, ...libraries.modules], exports === null ? {} : { exports });
+): Promise<Map<string, Uint8Array>> {
+  const files = await commonFiles(
+    request,
+    subject,
+    [...modules, ...libraries.modules],
+    exports === null ? {} : { exports },
+  );
   for (const [name, text] of libraries.files) files.set(name, toUtf8(text));
   return files;
 }
 
 /**
  * Returns the files common to all packages: a package.json with the given `fields` and without scripts, the license,
- * the README and the SBOM.
+ * the notices of bundled packages, the README and the SBOM.
  */
-export function commonFiles(
+export async function commonFiles(
   request: BuildRequest,
   subject: SourcePackage,
   modules: readonly string[],
   fields: JsonObject,
-): Map<string, Uint8Array> {
+): Promise<Map<string, Uint8Array>> {
   const manifest = {
     name: subject.name,
     version: subject.version,
@@ -237,11 +243,14 @@ export function commonFiles(
     engines: enginesOf(request.checkout),
     ...fields,
   };
+  // The notes are for a vendor's own libraries. A test names those of HyperSync's that lack a license file.
+  const notices = await thirdPartyNotices(modules, request.entry && request.onNote);
   return new Map<string, Uint8Array>([
     ['package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`)],
     ...licenseFiles(request),
+    ...(notices === null ? [] : [[NOTICES_FILE, toUtf8(notices)] as const]),
     ['README.md', readme(join(request.directory, 'README.md'), subject.name)],
-    ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, modules))],
+    [SBOM_FILE, toUtf8(softwareBillOfMaterials(subject, modules))],
   ]);
 }
 

@@ -291,6 +291,7 @@ export interface SourcePackage {
   readonly version: string;
   readonly description?: string;
   readonly license?: string;
+  readonly private?: boolean;
   readonly engines?: JsonObject;
   readonly exports?: Readonly<Record<string, string>>;
   readonly bin?: Readonly<Record<string, string>>;

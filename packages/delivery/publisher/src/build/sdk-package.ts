@@ -71,7 +71,7 @@ async function buildPackage(
   // With a range, npm installs one copy of each package, and can replace a recalled version.
   const ranges = dependencies.map((other) => [other.manifest.name, `^${version ?? other.manifest.version}`] as const);
   const subject = { ...manifest, version: version ?? manifest.version };
-  const files = commonFiles(
+  const files = await commonFiles(
     { checkout, directory },
     subject,
     made.modules,

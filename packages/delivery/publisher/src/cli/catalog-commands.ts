@@ -64,7 +64,10 @@ function addInit(program: Command, add: AddCommand): void {
     .requiredOption('--vendor <name>', 'name of the vendor')
     .requiredOption('--registry <url>', 'public URL of the registry; it is compiled into installers')
     .option('--builder <uri>', 'SLSA builder ID to record in provenance')
-    .option('--source <uri>', 'source repository to record in provenance')
+    .option(
+      '--source <uri>',
+      'repository that hosts require in every provenance, beside each build’s own commit (default: none)',
+    )
     .option('--token <uri>', 'generate keys in this token: pkcs11:token=LABEL?module-path=PATH')
     .addOption(
       new Option('--token-roles <role...>', 'roles to keep in the token (default: all but the ML-DSA roles)').choices([

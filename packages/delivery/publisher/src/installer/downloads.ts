@@ -6,7 +6,13 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { installScript } from './install-script.ts';
 import type { InstallerFiles } from './installer-bundle.ts';
-import { hasNodeBinary, ONE_FILE_PLATFORMS, packSelfExtracting, type OneFilePlatform } from './self-extracting.ts';
+import {
+  hasNodeBinary,
+  ONE_FILE_PLATFORMS,
+  packSelfExtracting,
+  requireNode,
+  type OneFilePlatform,
+} from './self-extracting.ts';
 
 /** The files with which a registry serves `install.sh`. */
 export interface Downloads {
@@ -38,7 +44,8 @@ export async function buildDownloads(
   for (const platform of ONE_FILE_PLATFORMS.filter((one) => platforms.includes(one))) {
     workspace.onProgress({ step: 'pack', detail: platform });
     const bytes = await packSelfExtracting(installer, source, platform);
-    packed.push({ bytes, download: { platform, sha512: sha512Hex(bytes), size: bytes.length } });
+    const node = requireNode(source, platform).version;
+    packed.push({ bytes, download: { platform, sha512: sha512Hex(bytes), size: bytes.length, node } });
   }
   const downloads = packed.map(({ download }) => download);
   const script = installScript(workspace.registry, downloads);

@@ -4,7 +4,8 @@ import { toUtf8 } from '@hypersync/base';
 import type { TrustAnchor } from '@hypersync/trust';
 import { anchorModule, versionOnly } from '../build/artifact.ts';
 import { bundle, readSourcePackage } from '../build/bundle.ts';
-import { softwareBillOfMaterials } from '../build/sbom.ts';
+import { NOTICE_RULE, thirdPartyNotices } from '../build/notices.ts';
+import { SBOM_FILE, softwareBillOfMaterials } from '../build/sbom.ts';
 import { writeFiles } from '../build/write-files.ts';
 
 /** The files of a bundled installer by name: `hyper-install.mjs`, its chunks, package.json, license and SBOM. */
@@ -37,8 +38,10 @@ export async function bundleInstaller(checkout: string, anchor: TrustAnchor): Pr
       `${JSON.stringify({ name: subject.name, version: subject.version, private: true, type: 'module' }, null, 2)}\n`,
     ),
   );
-  files.set('LICENSE', readFileSync(join(checkout, 'LICENSE')));
-  files.set('sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, made.modules)));
+  // The notices share a file, because `self-update` refuses an installer with a file name that it does not know.
+  const texts = [readFileSync(join(checkout, 'LICENSE'), 'utf8'), await thirdPartyNotices(made.modules)];
+  files.set('LICENSE', toUtf8(texts.filter((text) => text !== null).join(NOTICE_RULE)));
+  files.set(SBOM_FILE, toUtf8(softwareBillOfMaterials(subject, made.modules)));
   return new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

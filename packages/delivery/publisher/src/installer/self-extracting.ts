@@ -14,6 +14,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
+import { readSourcePackage } from '../build/bundle.ts';
+import { contentsIn, cycloneDx, nodeComponent, SBOM_FILE } from '../build/sbom.ts';
 import { writeFiles } from '../build/write-files.ts';
 import { hostCheck, UNPACKING_PROGRAMS } from './host-check.ts';
 import type { InstallerFiles } from './installer-bundle.ts';
@@ -53,36 +55,57 @@ export async function packSelfExtracting(
   checkout: string,
   platform: OneFilePlatform,
 ): Promise<Uint8Array> {
-  const node = findNodeBinary(checkout, platform);
-  if (node === undefined) {
-    const name = `node-${platform}`;
-    throw new HyperSyncError(codes.nodeBinaryMissing, `The package ${name} is not installed for ${checkout}.`, {
-      hint: `Run "npm install --force --prefix DIR ${name}@${process.versions.node}" and set NODE_PATH=DIR/node_modules, or choose other platforms.`,
-    });
-  }
-  const payload = gzipSync(await packPayload(files, readFileSync(node)), { level: 6 });
+  const { directory, version } = requireNode(checkout, platform);
+  const { component, parts } = contentsIn(files.get(SBOM_FILE)!);
+  // These stay outside the installer's folder, whose files must equal those that `self-update` downloads.
+  const beside = new Map([
+    ['node', readFileSync(join(directory, 'bin', 'node'))],
+    ['node.LICENSE', readFileSync(join(directory, 'LICENSE'))],
+    [SBOM_FILE, toUtf8(cycloneDx({ component, parts: [...parts, nodeComponent(platform, version)] }))],
+  ]);
+  const payload = gzipSync(await packPayload(files, beside), { level: 6 });
   return Buffer.concat([toUtf8(stub(payload, platform)), payload]);
 }
 
 /** Whether the Node.js of a platform is installed, which a self-extracting installer needs. */
 export function hasNodeBinary(checkout: string, platform: OneFilePlatform): boolean {
-  return findNodeBinary(checkout, platform) !== undefined;
+  return findNode(checkout, platform) !== undefined;
+}
+
+/**
+ * Returns the package with the Node.js of a platform.
+ * @throws HS-1716 if it is not installed, or lacks the license that must ship with it.
+ */
+export function requireNode(
+  checkout: string,
+  platform: OneFilePlatform,
+): { readonly directory: string; readonly version: string } {
+  const [name, directory] = [`node-${platform}`, findNode(checkout, platform)];
+  if (directory !== undefined && existsSync(join(directory, 'LICENSE')))
+    return { directory, version: readSourcePackage(directory).version };
+  const message =
+    directory === undefined
+      ? `The package ${name} is not installed for ${checkout}.`
+      : `${directory} lacks the LICENSE of Node.js, which the installer must carry.`;
+  throw new HyperSyncError(codes.nodeBinaryMissing, message, {
+    hint: `Run "npm install --force --prefix DIR ${name}@${process.versions.node}" and set NODE_PATH=DIR/node_modules, or choose other platforms.`,
+  });
 }
 
 /** Finds a platform's Node.js among the dependencies of a checkout or of the installed npm package. */
-function findNodeBinary(root: string, platform: OneFilePlatform): string | undefined {
+function findNode(root: string, platform: OneFilePlatform): string | undefined {
   const name = `node-${platform}`;
   const folders = createRequire(join(root, 'package.json')).resolve.paths(name) ?? [];
-  return folders.map((folder) => join(folder, name, 'bin', 'node')).find((path) => existsSync(path));
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(join(path, 'bin', 'node')));
 }
 
-async function packPayload(files: InstallerFiles, node: Uint8Array): Promise<Uint8Array> {
+async function packPayload(files: InstallerFiles, beside: ReadonlyMap<string, Uint8Array>): Promise<Uint8Array> {
   const { create } = await import('tar');
   const stage = mkdtempSync(join(tmpdir(), 'hyper-install-'));
   try {
-    writeFiles(stage, new Map([['node', node]]), ['node']);
+    writeFiles(stage, beside, ['node']);
     writeFiles(join(stage, 'hyper-install'), files);
-    const paths = ['node', 'hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`)];
+    const paths = [...beside.keys(), 'hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`)];
     return await buffer(
       create({ cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true, strict: true }, paths),
     );

@@ -1,8 +1,19 @@
 import { execFile } from 'node:child_process';
-import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, HyperSyncError, redact, toUtf8 } from '@hypersync/base';
+import { NOTICES_FILE, thirdPartyNotices } from '../build/notices.ts';
 import { writeFiles } from '../build/write-files.ts';
 import { readManual } from './pages.ts';
 
@@ -58,6 +69,8 @@ export async function buildSite(checkout: string, { out, base, onProgress }: Sit
       path,
     ]);
 
+    const modules = JSON.parse(readFileSync(join(work, 'modules.json'), 'utf8')) as readonly string[];
+    writeFileSync(join(work, 'dist', NOTICES_FILE), (await thirdPartyNotices(modules)) ?? '');
     const built = readFiles(join(work, 'dist'), ['**']);
     for (const stale of earlier) if (!built.has(stale)) rmSync(join(out, stale), { force: true });
     writeFiles(out, new Map([[MARKER, toUtf8([...built.keys()].join('\n'))], ...built]));

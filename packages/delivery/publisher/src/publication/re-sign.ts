@@ -1,6 +1,7 @@
 import { sha512Hex } from '@hypersync/base';
 import { signsInHsm } from '../additional-evidence/policy.ts';
 import { isQuarantined, withArtifact, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { findBuild } from '../builds.ts';
 import { npmKeyId, signEvidence, signForNpm } from '../evidence.ts';
 import { genuineTarball } from './genuine-tarball.ts';
 import { isInToken, newestSigner, type Keyring } from '../keyring.ts';
@@ -24,7 +25,9 @@ export async function reSign(
     const { name, version } = artifact.entry;
     const outdated = outdatedSignatures(artifact, keyring);
     if ((!outdated.bundle && !outdated.npm) || isQuarantined(state, name, version)) continue;
-    const subject = { name, version, tarball: genuineTarball(workspace, artifact, keyring.records) };
+    // The old statement is no evidence of the sources, because the holder of a stolen key may have written it.
+    const sources = findBuild(workspace, { name, version, sha512: artifact.entry.tarball.sha512 })?.sources;
+    const subject = { name, version, sources, tarball: genuineTarball(workspace, artifact, keyring.records) };
     // This restores the tarball if the thief has replaced it. An unchanged file is not written.
     files.push({ path: packagePath(name, version, 'tgz'), bytes: subject.tarball });
     let signed = artifact;

@@ -7,7 +7,10 @@ import { toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { Secret } from '@hypersync/registry-client';
 import { packArtifact } from '../build/artifact.ts';
-import { softwareBillOfMaterials } from '../build/sbom.ts';
+import { NOTICE_RULE, NOTICES_FILE } from '../build/notices.ts';
+import { checkoutRevision } from '../build/source-revision.ts';
+import { ownCheckout } from '../own-checkout.ts';
+import { SBOM_FILE, softwareBillOfMaterials } from '../build/sbom.ts';
 import { fileIn } from '../build/tarball.ts';
 import { storeBuild, type StoredBuild } from '../builds.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
@@ -110,11 +113,19 @@ async function buildTestPackage(release: VerifiedRelease): Promise<StoredBuild> 
     ...CODE,
     'package.json': `${JSON.stringify(manifest, null, 2)}\n`,
     'release.json': JSON.stringify(carried(release)),
-    'sbom.cdx.json': softwareBillOfMaterials(subject, []),
+    [SBOM_FILE]: softwareBillOfMaterials(subject, []),
   };
   const files = new Map(Object.entries(texts).map(([path, text]) => [path, toUtf8(text)]));
   files.set('LICENSE', fileIn(runtime, 'LICENSE'));
-  return packArtifact({ kind: 'library', ...subject, mechanism: null, interface: interfaceRange }, files);
+  // The package carries code of the runtime and of the plugins.
+  const { manifest: tier } = release.manifest;
+  const notices = [tier.runtime, ...tier.plugins]
+    .filter((entry) => entry.files.some(({ path }) => path === NOTICES_FILE))
+    .flatMap(({ name }) => release.artifacts.filter(({ entry }) => entry.name === name))
+    .map(({ tarball }) => fileIn(tarball, NOTICES_FILE).toString());
+  if (notices.length > 0) files.set(NOTICES_FILE, toUtf8(notices.join(NOTICE_RULE)));
+  const built = await packArtifact({ kind: 'library', ...subject, mechanism: null, interface: interfaceRange }, files);
+  return { ...built, sources: [checkoutRevision(ownCheckout())] };
 }
 
 /** Returns the file that `openCarriedRelease` of the runtime verifies. */

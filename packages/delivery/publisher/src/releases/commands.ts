@@ -3,15 +3,16 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Command } from 'commander';
 import { changeOptions, DROP_FIXES, report, withDryRun } from '../cli/catalog-commands.ts';
 import { wholeNumber, type AddCommand } from '../cli/command.ts';
-import { addListCommands } from './list-commands.ts';
+import { addDescribeCommands, addListCommands } from './list-commands.ts';
 
 const SIGNING = '--passphrase-file ~/passphrase';
 
 /** Adds the `channel` and `release` commands with their subcommands. */
 export function addReleaseCommands(program: Command, add: AddCommand): void {
   const channel = program.command('channel').description('promote releases to channels, and steer rollouts');
-  const release = program.command('release').description('list, compare, require and retire releases');
+  const release = program.command('release').description('list, show, compare, require and retire releases');
   addListCommands(channel, release, add);
+  addDescribeCommands(release, add);
   addSet(channel, add);
   addRolloutCommands(channel, add);
   addRequire(release, add);

@@ -1,5 +1,5 @@
 /** @file The commands that show releases and channels. */
-import { releaseLabel } from '@hypersync/manifest';
+import { parseTier, releaseLabel } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import type { AddCommand } from '../cli/command.ts';
 import { describeChannels, formatTiers } from '../publication/publication-plan.ts';
@@ -60,6 +60,33 @@ export function addListCommands(channel: Command, release: Command, add: AddComm
       context.console.result({ kind: 'release-diff', ...diff }, lines.join('\n'));
     },
   );
+}
+
+/** Adds `release show` and `release sbom`. */
+export function addDescribeCommands(release: Command, add: AddCommand): void {
+  add(
+    release,
+    'show <release>',
+    'show the packages of a release with their tiers, commits and recalls, and its channels, notes and publisher',
+    ['hyper-publish release show 2027.1'],
+    async (context, _flags, [name = '']) => {
+      const { formatDetails, releaseDetails } = await import('./describe.ts');
+      const details = releaseDetails(await context.workspace({ readOnly: true }), name);
+      context.console.result({ kind: 'release-details', ...details }, formatDetails(details));
+    },
+  );
+  add<{ tier?: string }>(
+    release,
+    'sbom <release>',
+    'print the CycloneDX SBOM of a release, with the published installer and its Node.js',
+    ['hyper-publish release sbom 2027.1 > sbom.cdx.json', 'hyper-publish release sbom 2027.1 --tier PRO'],
+    async (context, flags, [name = '']) => {
+      const { releaseSbom } = await import('./describe.ts');
+      const tier = flags.tier === undefined ? null : parseTier(flags.tier);
+      const { release, sbom } = releaseSbom(await context.workspace({ readOnly: true }), name, tier);
+      context.console.result({ kind: 'release-sbom', release, tier, sbom: JSON.parse(sbom) }, sbom.trimEnd());
+    },
+  ).option('--tier <tier>', 'list only what this tier installs (default: all tiers)');
 }
 
 function describeRelease(release: ReleaseHistory['releases'][number] & Partial<ReleaseSummary>): string {

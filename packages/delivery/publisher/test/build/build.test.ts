@@ -109,9 +109,15 @@ describe('a plugin', () => {
     const built = await plugin(FIRST());
     const files = untar(built.tarball);
     expect([...files.keys()]).toEqual(
-      ['LICENSE', 'README.md', 'descriptor.json', 'package.json', 'plugin.mjs', 'sbom.cdx.json'].map(
-        (name) => `package/${name}`,
-      ),
+      [
+        'LICENSE',
+        'README.md',
+        'THIRD-PARTY-NOTICES',
+        'descriptor.json',
+        'package.json',
+        'plugin.mjs',
+        'sbom.cdx.json',
+      ].map((name) => `package/${name}`),
     );
     expect(built.files.map((file) => `package/${file.path}`)).toEqual([...files.keys()]);
     expect(files.get('package/plugin.mjs')?.text).not.toMatch(/\bimport\b/);

@@ -91,6 +91,7 @@ describe('a mechanism in a folder outside the checkout', () => {
     const sbom = fileIn(built, 'sbom.cdx.json');
     expect(cycloneDxViolations(sbom)).toEqual([]);
     expect(sbom).toContain('pkg:npm/old@3.0.0');
+    expect(fileIn(built, 'THIRD-PARTY-NOTICES')).toMatch(/^old 3.0.0\nLicense: MIT OR ISC$[^]*Permission is hereby/m);
     expect(sbom).toContain('pkg:npm/%40hypersync/consensus-kit@');
   });
 

@@ -1,12 +1,9 @@
 // @module-tag slow
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { licenseToken, listLicenses } from '../../src/index.ts';
 import { readKeys, writeKeys } from '../../src/keyring.ts';
@@ -15,7 +12,7 @@ import { DAY } from '../../src/tree/tuf-author.ts';
 import { readFacts, writeFacts } from '../../src/workspace.ts';
 import { runSigning } from '../run-cli.ts';
 import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
-import { cloneOf, git, GIT_ENV, PROGRAM } from './clones.ts';
+import { cloneOf } from './clones.ts';
 
 const ISSUE = ['license', 'issue', '--customer', 'Globex', '--tier', 'basic'];
 const RENEW = ['license', 'renew', '--customer', 'Globex'];
@@ -50,46 +47,6 @@ async function expectRefused(copy: VendorBox, code: string, commands: readonly s
 }
 
 const sequences = ({ workspace }: VendorBox): number[] => listLicenses(workspace).map(({ terms }) => terms.sequence);
-
-it('the jobs of the manual publish, renew and revoke, and commit no secret', { timeout: 120_000 }, async () => {
-  const page = readFileSync(new URL('../../../../docs/publishing/ci.md', import.meta.url), 'utf8');
-  const [setUp = '', start, ...tasks] = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, code]) => code);
-  const { box, workspace, clock } = vendor;
-  const env = {
-    ...GIT_ENV,
-    PATH: `${box}:${GIT_ENV.PATH}`,
-    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? join(box, 'cache'),
-    WORKSPACE_REPO: join(box, 'origin.git'),
-    VENDOR_PASSPHRASE: vendor.passphrase.reveal(),
-    SOURCE: vendor.checkout,
-    VERSION: '1.0.1',
-    CUSTOMER: 'Globex',
-    SERIAL: 'L-1',
-  };
-  const shell = (script: string, cwd: string, secrets = {}): Promise<unknown> =>
-    promisify(execFile)('sh', ['-ec', script], { cwd, env: { ...env, ...secrets, NOW: String(clock.now()) } });
-  writeFileSync(join(box, 'hyper-publish'), PROGRAM, { mode: 0o755 });
-  git(box, 'init', '--bare', '--initial-branch', 'main', env.WORKSPACE_REPO);
-  await shell(setUp, workspace.directory);
-
-  const runner = mkdtempSync(join(box, 'runner-'));
-  for (const task of tasks.filter((code) => !code?.includes('fleet advance'))) {
-    clock.set(clock.now() + 20 * DAY);
-    await shell(`${start}${task}`, runner, { VENDOR_KEYS: readFileSync(join(box, 'vendor-keys.txt'), 'utf8') });
-    rmSync(join(runner, 'workspace'), { recursive: true });
-    git(workspace.directory, 'pull', '--ff-only', env.WORKSPACE_REPO, 'main');
-  }
-
-  const catalog = await vendor.client();
-  const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
-  const token = readFileSync(join(runner, 'renewed.jwt'), 'utf8').trim();
-  expect((await catalog.tierManifest('core')).manifest.plugins.map(({ version }) => version)).toContain('1.0.1');
-  expect(await verifyLicense(token, keys)).toMatchObject({ sequence: 2, expires: NOW + 730 * DAY });
-  expect(keys.revokedSerials).toEqual(['L-1']);
-  expect(git(workspace.directory, 'log', '--format=%s')).toContain('Renew the metadata');
-  for (const secret of [token, 'PRIVATE KEY', env.VENDOR_PASSPHRASE])
-    expect(git(workspace.directory, 'log', '-S', secret)).toBe('');
-});
 
 it('a clone restores tokens, continues the numbers and knows what to reissue', async () => {
   const clone = cloneOf(vendor);
