@@ -132,7 +132,9 @@ export function bundledPackages(modules: readonly string[]): readonly BundledPac
 
 /** Returns the nearest package.json with a name and version, or null if there is none. */
 function packageAround(start: string): Omit<BundledPackage, 'modules'> | null {
-  for (let directory = start; directory !== dirname(directory); directory = dirname(directory)) {
+  // Some installed packages repeat their name and version, but not their license, in a folder such as `dist/esm`.
+  const installed = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(start)?.[0];
+  for (let directory = installed ?? start; directory !== dirname(directory); directory = dirname(directory)) {
     if (!existsSync(join(directory, 'package.json'))) continue;
     const pack: Partial<SourcePackage> = readSourcePackage(directory);
     if (pack.name !== undefined && pack.version !== undefined) return { directory, manifest: pack as SourcePackage };

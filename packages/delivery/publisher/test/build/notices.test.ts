@@ -33,6 +33,11 @@ it('has the license and notice files of each version, whatever the order of the 
   expect(await thirdPartyNotices(modules.toReversed())).toBe(text);
 });
 
+it('finds the license of a package that has another package.json in a subfolder', async () => {
+  const module = moduleOf(KIT, {}, { LICENSE: 'Terms', 'esm/package.json': '{"name":"kit","version":"1.0.0"}' });
+  expect(await thirdPartyNotices([join(module, '../esm/index.js')])).toContain('Terms');
+});
+
 it('leaves out HyperSync and the private packages of the vendor', async () => {
   const modules = [moduleOf('base', { name: '@hypersync/base' }), moduleOf('shared', { private: true }), '\0virtual'];
   expect(await thirdPartyNotices(modules)).toBeNull();
