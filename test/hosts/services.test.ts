@@ -58,6 +58,13 @@ describe('a host that was set up by hand with the units of release 0.3.0', () =>
     expect(await nodeVariables()).toMatch(/^(?=.*DROP_IN=yes)(?=.*EDIT=yes)/);
   });
 
+  it('has its updater run a remembered token command in the sandbox, with a home that it can write to', async () => {
+    // The registry takes the license as the token. Only a service has an invocation ID.
+    const command = `mkdir ~/.cache && echo "run by $INVOCATION_ID" | systemd-cat -t token && cat /var/lib/hypersync/license/license.jwt`;
+    await host.run(`hyper-install upgrade --token-command '${command}'`);
+    await host.until(`journalctl -t token | grep -E 'run by [0-9a-f]{32}'`);
+  });
+
   it('gets its units back when the updater rolls back a release whose unit does not start', async () => {
     const before = await host.run(`cat ${UNITS}/*`);
     await vendor.publishChangedUnit('hypersync@.service', withSetting('ExecStartPre=/bin/false'));
