@@ -1,19 +1,19 @@
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
-import { demandedBundles, downloadPath, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
+import {
+  demandedBundles,
+  downloadParts,
+  downloadPath,
+  packumentPath,
+  yankOf,
+  type ArtifactEntry,
+  type TierManifest,
+} from '@hypersync/manifest';
 import { verifyEvidence, type TrustedCatalog } from '@hypersync/trust';
 import { expiriesOf, type Expiry } from './tree/expiry.ts';
-import { readInstallScript } from './tree/install-script.ts';
+import { readInstallerParts, readInstallScript } from './tree/install-script.ts';
 import { openSignedState } from './tree/signed-state.ts';
-import {
-  baseOf,
-  bundlePath,
-  bundlePaths,
-  JOURNAL_PATH,
-  packumentPath,
-  readFileOf,
-  tarballPath,
-} from './tree/tree-files.ts';
+import { baseOf, bundlePath, bundlePaths, JOURNAL_PATH, readFileOf, tarballPath } from './tree/tree-files.ts';
 import { readTree, type Package, type Tree } from './tree/tree.ts';
 import { listTree } from './tree/tree-listing.ts';
 
@@ -78,6 +78,8 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
   if (tree !== null) {
     const known = new Set<string>(['registry.json', 'access.json', 'version-access.json', 'keys/npm-keys.json']);
     for (const tier of tree.views.keys()) known.add(`views/${tier}.json`);
+    for (const path of tree.installScript?.downloads.flatMap(({ platform }) => downloadParts(platform)) ?? [])
+      known.add(path);
     await checkPackages(tree, fault, known, counts);
     await checkSigned(tree, clock, fault, counts);
     for (const path of listing.files.keys()) {
@@ -122,7 +124,7 @@ async function checkPackages(
   const keys = npmKeysOf(tree, fault);
   for (const pkg of tree.packages.values()) {
     counts.packages++;
-    known.add(packumentPath(pkg.name));
+    for (const path of [packumentPath(pkg.name), ...pkg.stored.pages]) known.add(path);
     for (const [version, sha512] of pkg.versions) {
       counts.versions++;
       addVersion(known, pkg.name, version);
@@ -262,6 +264,11 @@ async function checkInstallers(tree: Tree, catalog: TrustedCatalog, fault: Repor
     (message) => fault('refused', 'tuf/targets', `install.sh: ${message}`),
   );
   for (const download of listed?.downloads ?? []) {
+    const parts = await attempt(
+      () => readInstallerParts(tree.directory, download),
+      (message) => fault('changed', 'installers', message),
+    );
+    if (parts !== 'absent') continue;
     const path = downloadPath(download);
     const bytes = await readOrFault(tree, path, LIMITS.storedFileBytes, fault);
     if (bytes !== null && sha512Hex(bytes) !== download.sha512)

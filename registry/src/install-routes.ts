@@ -3,6 +3,7 @@ import { downloadPath, MIRROR_LINE } from '@hypersync/manifest';
 import { notFound } from './access.ts';
 import { bytesContent, tarballContent, type Content, type Redirect } from './content.ts';
 import type { Resource } from './resource.ts';
+import { readInstallerParts } from './tree/install-script.ts';
 import type { TarballStore } from './tree/tarball-store.ts';
 import type { Tree } from './tree/tree.ts';
 
@@ -27,7 +28,9 @@ export async function resolveInstaller(
 ): Promise<Content | Redirect> {
   const download = tree.installScript?.downloads.find((one) => one.platform === platform);
   if (download === undefined || (sha512 !== null && sha512 !== download.sha512)) throw notFound();
-  const content = await tarballContent(await tarballs.read(downloadPath(download), download.sha512));
+  const parts = await readInstallerParts(tree.directory, download);
+  const file = parts === 'absent' ? await tarballs.read(downloadPath(download), download.sha512) : parts;
+  const content = await tarballContent(file);
   if ('location' in content) return content;
   return { ...content, caching: sha512 === null ? 'public-revalidate' : 'public-for-ever' };
 }

@@ -22,9 +22,11 @@ export const LIMITS = {
   /** Entries in any one list of a TUF document: signatures, keys, roles or targets. */
   tufListed: 256,
   bundleBytes: 128 * KIB,
-  packumentBytes: 4 * MIB,
   /** The packages of a project, as `npm audit` sends them to a registry. */
   auditRequestBytes: 1 * MIB,
+  packumentBytes: 32 * MIB,
+  /** A registry's own table of versions, such as the view of a tier. */
+  versionTableBytes: 256 * MIB,
   tarballBytes: 32 * MIB,
   /** An object store: a tree's head, one of its files or its index, any other response, and the pages of a listing. */
   storedHeadBytes: 4 * KIB,

@@ -1,4 +1,4 @@
-/** @file What 1,000 releases and 1,000 customers cost a publication and a host's check for upgrades. */
+/** @file What a long history and 1,000 customers cost a publication and a host's check for upgrades. */
 import { withProgram } from './lab.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
@@ -9,6 +9,7 @@ interface Measurements {
 }
 
 const RELEASES = 1000;
+const FULL_RELEASES = 2000;
 const MAX_CHECK_KB = 100;
 
 export async function releaseRows(): Promise<readonly BenchmarkRow[]> {
@@ -39,5 +40,23 @@ export async function releaseRows(): Promise<readonly BenchmarkRow[]> {
     check('nothing new', bytes.unchanged),
     check('a rollout to 1,000 named customers', bytes.rollout),
     check('the same on a pinned host', bytes.pinned),
+    await fullHistoryRow(),
   ];
+}
+
+async function fullHistoryRow(): Promise<BenchmarkRow> {
+  const args = ['test/e2e/releases/full-history-lab.ts', String(FULL_RELEASES)];
+  const { first, late } = await withProgram(
+    args,
+    async (line) => JSON.parse(line) as Record<'first' | 'late', number[]>,
+  );
+  const ratio = median(late) / median(first);
+  return {
+    group: 'releases',
+    what: 'CPU time of publishing every package after 2,000 such releases',
+    unit: 'ms',
+    ours: median(late),
+    peer: { name: 'the first publication', value: median(first), ratio },
+    budget: { words: 'at most 2 times', met: ratio <= 2 },
+  };
 }

@@ -1,13 +1,9 @@
-import { constants, statSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readFileSync, statSync } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { systemCodeOf } from '@hypersync/base/system-error';
-import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
-
-export function packumentPath(name: string): string {
-  return `packages/${name}/packument.json`;
-}
+import { BUNDLE_KINDS, bundleExtension, packumentPath, type BundleKind } from '@hypersync/manifest';
 
 export function tarballPath(name: string, version: string): string {
   return `packages/${name}/-/${baseOf(name)}-${version}.tgz`;
@@ -66,6 +62,23 @@ export async function readFileOf(directory: string, path: string, maxBytes: numb
     return await opened.file.readFile();
   } finally {
     await opened.file.close();
+  }
+}
+
+/** Reads a small file at once. Returns undefined unless it is a regular file of at most `maxBytes`. */
+export function readSmallFile(directory: string, path: string, maxBytes: number): Uint8Array | undefined {
+  let file: number;
+  try {
+    file = openSync(join(directory, path), constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  } catch (cause) {
+    if (systemCodeOf(cause) === 'ENOENT') return undefined;
+    throw new HyperSyncError(codes.fileUnreadable, `${path}: ${systemCodeOf(cause)}.`, { cause });
+  }
+  try {
+    const facts = fstatSync(file);
+    return facts.isFile() && facts.size <= maxBytes ? readFileSync(file) : undefined;
+  } finally {
+    closeSync(file);
   }
 }
 

@@ -10,6 +10,8 @@ import {
 import { isObject } from '@hypersync/base/shape';
 import { parseLicenseKeys, type LicenseKeySet } from '@hypersync/entitlement';
 import {
+  EARLIER_PAGES_FIELD,
+  packumentPath,
   parseAccessTable,
   parseRegistryInfo,
   parseTierView,
@@ -27,7 +29,7 @@ import { join } from 'node:path';
 import { readInstallScript } from './install-script.ts';
 import { readSignedRoles, type SignedRole } from './signed-roles.ts';
 import { openSignedState } from './signed-state.ts';
-import { bundlePaths, packumentPath, readFileOf } from './tree-files.ts';
+import { bundlePaths, readFileOf, readSmallFile } from './tree-files.ts';
 
 /** A package in the tree, as described by its packument. */
 export interface Package {
@@ -35,6 +37,8 @@ export interface Package {
   readonly packument: JsonObject;
   /** The hex SHA-512 digest of each version's tarball. */
   readonly versions: ReadonlyMap<string, string>;
+  /** The pages that hold its earlier versions, and the versions that are in none of them. */
+  readonly stored: { readonly pages: readonly string[]; readonly recent: readonly string[] };
 }
 
 /** An immutable snapshot of the tree. Each request uses exactly one snapshot. */
@@ -49,9 +53,9 @@ export interface Tree {
   readonly packages: ReadonlyMap<string, Package>;
   /**
    * Signature bundles by path, including those of yanked versions. They are mutable on disk: revoking a key re-signs
-   * them.
+   * them. The snapshot holds those of recent versions. The others are too many, and are read on each request.
    */
-  readonly bundles: ReadonlyMap<string, Uint8Array>;
+  readonly bundles: Pick<ReadonlyMap<string, Uint8Array>, 'get'>;
   readonly npmKeys: Uint8Array | null;
   readonly licenseKeys: LicenseKeySet;
   readonly successors: TrustedCatalog['successors'];
@@ -123,7 +127,7 @@ function nullIfDamaged(thrown: unknown): null {
 /** Reads the tiers of single versions. A tree that release 0.1.0 or 0.2.0 wrote has none. */
 async function readVersionAccess(directory: string): Promise<Tree['versionAccess']> {
   const path = 'version-access.json';
-  const bytes = await readFileOf(directory, path, LIMITS.manifestBytes);
+  const bytes = await readFileOf(directory, path, LIMITS.versionTableBytes);
   return bytes === null ? {} : parseVersionAccess(bytes, join(directory, path)).packages;
 }
 
@@ -134,7 +138,7 @@ async function readViews(directory: string, access: AccessTable['packages']): Pr
   const views = new Map<TierId, ReadonlyMap<string, ReadonlySet<string>>>();
   for (const tier of TIERS) {
     const path = `views/${tier}.json`;
-    const bytes = await readFileOf(directory, path, LIMITS.manifestBytes);
+    const bytes = await readFileOf(directory, path, LIMITS.versionTableBytes);
     if (bytes === null) continue;
     const view = parseTierView(bytes, join(directory, path));
     if (view.tier !== tier) throw refuse(`${join(directory, path)} is the view of ${view.tier}.`);
@@ -155,9 +159,28 @@ async function readPackages(directory: string, access: AccessTable['packages']):
     const path = packumentPath(name);
     const bytes = await readFileOf(directory, path, LIMITS.packumentBytes);
     // A package can be in the access table before it is published.
-    if (bytes !== null) packages.set(name, readPackument(name, bytes, join(directory, path)));
+    if (bytes !== null)
+      packages.set(name, await withPages(directory, readPackument(name, bytes, join(directory, path))));
   }
   return packages;
+}
+
+/** Adds the earlier versions, which the publisher keeps in pages so that it need not write them again. */
+async function withPages(directory: string, recent: Package): Promise<Package> {
+  const { name, stored } = recent;
+  if (stored.pages.length === 0) return recent;
+  const parts: Package[] = [];
+  for (const path of stored.pages) {
+    const bytes = await readFileOf(directory, path, LIMITS.packumentBytes);
+    if (bytes === null) throw refuse(`${join(directory, path)} is missing.`);
+    parts.push(readPackument(name, bytes, join(directory, path)));
+  }
+  parts.push(recent);
+  const merged = (field: string): JsonObject =>
+    Object.fromEntries(parts.flatMap(({ packument }) => Object.entries(packument[field] ?? {})));
+  const { [EARLIER_PAGES_FIELD]: _pages, ...rest } = recent.packument;
+  const packument = { ...rest, versions: merged('versions'), time: merged('time') };
+  return { name, packument, versions: new Map(parts.flatMap(({ versions }) => [...versions])), stored };
 }
 
 async function readBundles(
@@ -165,17 +188,19 @@ async function readBundles(
   packages: Tree['packages'],
   { yanked }: RevocationList,
 ): Promise<Tree['bundles']> {
-  const bundles = new Map<string, Uint8Array>();
-  for (const { name, versions } of packages.values()) {
+  const bundles = new Map<string, Uint8Array | null>();
+  for (const { name, stored } of packages.values()) {
     const yankedVersions = yanked.filter((yank) => yank.package === name).map((yank) => yank.version);
-    const known = new Set([...versions.keys(), ...yankedVersions]);
+    const known = new Set([...stored.recent, ...yankedVersions]);
     for (const path of [...known].flatMap((version) => bundlePaths(name, version))) {
-      const bytes = await readFileOf(directory, path, LIMITS.bundleBytes);
       // A missing bundle does not stop the server; fsck reports it.
-      if (bytes !== null) bundles.set(path, bytes);
+      bundles.set(path, await readFileOf(directory, path, LIMITS.bundleBytes));
     }
   }
-  return bundles;
+  return {
+    get: (path) =>
+      bundles.has(path) ? (bundles.get(path) ?? undefined) : readSmallFile(directory, path, LIMITS.bundleBytes),
+  };
 }
 
 /** Parses a packument and validates the fields that determine what is served. Other fields pass through unchanged. */
@@ -193,7 +218,9 @@ export function readPackument(name: string, bytes: Uint8Array, source: string): 
       throw refuse(`${source}: version ${version} has no SHA-512 integrity.`);
     versions.set(version, sha512);
   }
-  return { name, packument, versions };
+  const earlier = packument[EARLIER_PAGES_FIELD];
+  const pages = Array.isArray(earlier) ? earlier.map((_, page) => packumentPath(name, page)) : [];
+  return { name, packument, versions, stored: { pages, recent: [...versions.keys()] } };
 }
 
 function refuse(message: string): HyperSyncError {

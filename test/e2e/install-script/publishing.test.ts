@@ -36,6 +36,7 @@ it('one command publishes install.sh and the installer, which need no license, a
   expect(withdrawn.json()).toMatchObject({ changed: true, sequence: 1, downloads: [] });
   for (const path of ['install.sh', `hyper-install-${PLATFORM}`])
     expect((await fetch(`${url}/${path}`)).status).toBe(404);
+  expect(readdirSync(join(vendor.workspace.paths.tree, 'installers'))).toEqual([]);
 });
 
 it('a platform is never dropped because its Node.js is missing, and an unknown one is refused', async () => {
@@ -50,13 +51,14 @@ it('a backup has the installer, fsck finds a damaged one, and publishing again r
   const vendor = await toyVendor();
   const { tree } = vendor.workspace.paths;
   await publishInstaller(vendor);
-  const name = readdirSync(join(tree, 'tuf/targets')).find((file) => file.endsWith(PLATFORM));
-  const path = `tuf/targets/${name}`;
+  const path = `installers/${PLATFORM}.node`;
   await backup(tree, join(vendor.box, 'backup'), { clock: vendor.clock });
   expect(readFileSync(join(vendor.box, 'backup', path))).toEqual(readFileSync(join(tree, path)));
 
   appendFileSync(join(tree, path), 'x');
-  expect((await fsck(tree, vendor.clock)).faults).toMatchObject([{ kind: 'changed', path }]);
+  expect((await fsck(tree, vendor.clock)).faults).toMatchObject([
+    { kind: 'changed', message: expect.stringContaining(path) },
+  ]);
   expect((await fetch(`${await serve(vendor)}/hyper-install-${PLATFORM}`)).ok).toBe(false);
   await publishInstaller(vendor);
   expect((await fsck(tree, vendor.clock)).faults).toEqual([]);
@@ -72,10 +74,17 @@ it('install.sh outlasts a rotation of the root, and the installer that replaces 
 
   const old = `${url}/-/hypersync/tuf/targets/${/digest=(\w+)/.exec(script)?.[1]}.hyper-install-${PLATFORM}`;
   expect((await fetch(old)).status).toBe(200);
+  const node = (): Buffer => readFileSync(join(vendor.workspace.paths.tree, `installers/${PLATFORM}.node`));
+  const shared = node();
   setInstaller(vendor, 'second');
   const fingerprint = sha256Hex(await download(`${url}/-/hypersync/tuf/metadata/2.root.json`));
   expect((await publishInstaller(vendor)).json()).toMatchObject({ fingerprint, sequence: 2 });
   expect((await fetch(old)).status).toBe(404);
+  expect(node(), 'Git stores Node.js once').toEqual(shared);
+  const whole = await download(`${url}/hyper-install-${PLATFORM}`);
+  const first = whole.length - shared.length - 3;
+  const range = await fetch(`${url}/hyper-install-${PLATFORM}`, { headers: { range: `bytes=${first}-${first + 9}` } });
+  expect(await range.bytes()).toEqual(whole.subarray(first, first + 10));
 });
 
 it('a ceremony publishes install.sh', async () => {
@@ -111,11 +120,7 @@ it('status says why install.sh would not work, and names the command after which
   await publishInstaller(vendor, '--platforms', PLATFORM);
   expect(await status()).toMatchObject(works);
 
-  const download = join(
-    tree,
-    'tuf/targets',
-    readdirSync(join(tree, 'tuf/targets')).find((file) => file.endsWith(PLATFORM))!,
-  );
+  const download = join(tree, `installers/${PLATFORM}.head`);
   for (const damage of [() => appendFileSync(download, 'x'), () => rmSync(download)]) {
     damage();
     expect((await status())['warnings']).toEqual([expect.stringMatching(/missing or damaged.*installer publish$/)]);

@@ -48,7 +48,14 @@ export { effectiveConfig, mechanismOf, usualTier, withTierDefaults } from './cat
 export { canonicalSettings } from '@hypersync/settings';
 export type { CatalogRule, Rules } from './catalog/catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
-export { parseAccessTable, parseRegistryInfo, parseTierView, parseVersionAccess } from './registry-tree.ts';
+export {
+  EARLIER_PAGES_FIELD,
+  packumentPath,
+  parseAccessTable,
+  parseRegistryInfo,
+  parseTierView,
+  parseVersionAccess,
+} from './registry-tree.ts';
 export type { AccessTable, RegistryInfo, TierView } from './documents.ts';
 export {
   messagesPerDecision,
@@ -153,6 +160,7 @@ export {
   type SuccessorIndex,
 } from './successor-files.ts';
 export {
+  downloadParts,
   downloadPath,
   INSTALL_SCRIPT_TARGET,
   MAX_INSTALL_SCRIPT_BYTES,

@@ -51,3 +51,11 @@ export function parseInstallScript(bytes: Uint8Array): InstallScript {
 export function downloadPath({ platform, sha512 }: Pick<InstallerDownload, 'platform' | 'sha512'>): string {
   return `tuf/targets/${sha512}.hyper-install-${platform}`;
 }
+
+/**
+ * Returns the paths of the two files that a tree may hold instead of {@link downloadPath}. Together they are the
+ * download. The second is Node.js, which most installers share, so that Git stores it once.
+ */
+export function downloadParts(platform: string): readonly [head: string, node: string] {
+  return [`installers/${platform}.head`, `installers/${platform}.node`];
+}

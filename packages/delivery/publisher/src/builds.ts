@@ -37,7 +37,8 @@ import {
 } from './build/source-revision.ts';
 import { isVersion } from './build/version.ts';
 import { placementIn, type Placement } from './releases/placement.ts';
-import { readState } from './tree/catalog-state.ts';
+import { releasesOf, requireRelease } from './releases/history.ts';
+import { readState, recentVersions, type CatalogState } from './tree/catalog-state.ts';
 import { readBounded, writeDurably } from './durable-files.ts';
 import { fileBase, packagePath } from './tree/npm-metadata.ts';
 import { anchorFrom } from './publication/self-check.ts';
@@ -102,7 +103,8 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     );
     const onBuild = (id: string): void => workspace.onProgress({ step: 'build', detail: id });
     const onNote = (detail: string): void => workspace.onProgress({ step: 'note', detail });
-    const passed = new Set(listBuilds(workspace).map(({ checked }) => checked));
+    const settled = settledBuilds(readState(workspace.paths.tree, workspace.vendor));
+    const passed = new Set(listBuilds(workspace, settled).map(({ checked }) => checked));
     const made: StoredBuild[] = [];
     await withSandbox(async (sandbox) => {
       const common = { checkout, onNote, sandbox, passed, ...stamp };
@@ -279,13 +281,36 @@ const BUILD_FACTS = record<BuildFacts>({
 });
 
 /**
+ * Names the files of the builds that no longer matter to a command: they were published long ago, no channel has them,
+ * and the command does not name them. Reading them would make each publication slower than the previous one.
+ */
+export function settledBuilds(state: CatalogState, named: readonly string[] = []): ReadonlySet<string> {
+  const offered = Object.values(state.channels ?? {})
+    .flatMap(releasesOf)
+    .map((number) => requireRelease(state, number).packages);
+  const files = Object.entries(state.packages).flatMap(([name, versions]) => {
+    const recent = recentVersions(state, name).map(({ entry }) => entry.version);
+    const used = new Set([...recent, ...offered.map((packages) => packages[name]?.[0])]);
+    const prefix = fileBase(name, '');
+    return Object.keys(versions)
+      .filter((version) => !used.has(version) && !named.some((id) => id.endsWith(`@${version}`)))
+      .map((version) => `${prefix}${version}.json`);
+  });
+  return new Set(files);
+}
+
+/**
  * Lists the builds in the workspace without reading their tarballs.
+ * @param skipped The names of files to leave out.
  * @throws HS-1710 if a JSON file in `builds/` does not describe a build.
  */
-export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildFacts[] {
+export function listBuilds(
+  { paths }: Pick<Workspace, 'paths'>,
+  skipped: ReadonlySet<string> = new Set(),
+): readonly BuildFacts[] {
   if (!pathExists(paths.builds)) return [];
   return readdirSync(paths.builds)
-    .filter((name) => name.endsWith('.json'))
+    .filter((name) => name.endsWith('.json') && !skipped.has(name))
     .sort()
     .map((name) => {
       const source = join(paths.builds, name);

@@ -1,10 +1,13 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cannotWrite, LIMITS } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { readBounded } from './durable-files.ts';
 
 const SECRETS = ['/keys/', '/licenses/', '/reports/', '*.jwt', '/pass', '/passphrase', '/passphrase.txt', '/token'];
 const VERBATIM = ['/tree/** -text', '/builds/** -text'];
+const DERIVED = ['/tree/[!.]*/** linguist-generated', '/builds/** linguist-generated'];
+const DOWNLOADS = ['/tree/tuf/targets/*.hyper-install-*'];
 
 /** Adds the rules that a workspace's `.gitignore` and `.gitattributes` lack, and keeps whatever else they contain. */
 export function writeGitRules(directory: string): void {
@@ -14,6 +17,13 @@ export function writeGitRules(directory: string): void {
     SECRETS,
   );
   addLines(join(directory, '.gitattributes'), '# Signed files must keep their line ends.', VERBATIM);
+  addLines(
+    join(directory, '.gitattributes'),
+    '# These files follow from tree/.publish/, which a review reads.',
+    DERIVED,
+  );
+  if (pathExists(join(directory, 'bucket.json')))
+    addLines(join(directory, '.gitignore'), '# The bucket holds the single-file installers.', DOWNLOADS);
 }
 
 function addLines(path: string, heading: string, lines: readonly string[]): void {

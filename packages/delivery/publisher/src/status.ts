@@ -1,5 +1,5 @@
 import type { Revocation, TierId } from '@hypersync/manifest';
-import { listBuilds } from './builds.ts';
+import { listBuilds, settledBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
 import { installScriptStatus, type InstallScriptStatus } from './installer/script-status.ts';
@@ -66,7 +66,7 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
     const packages = manifest === undefined ? plugins.size + (runtime === null ? 0 : 1) : manifest.plugins.length + 1;
     return { tier: tier.id, title: tier.title, published: manifest !== undefined, packages, missing };
   });
-  const unpublished = listBuilds(workspace)
+  const unpublished = listBuilds(workspace, settledBuilds(state))
     .filter(({ name, version }) => state.packages[name]?.[version] === undefined)
     .map(({ name, version }) => `${name}@${version}`);
   const installScript = installScriptStatus(workspace, state, expiries);

@@ -33,6 +33,8 @@ export interface Workspace extends VendorFacts {
   readonly onPublished?: (() => void) | undefined;
   /** The variables that hold the credentials of the tree's bucket. Defaults to those of the process. */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
+  /** The command that the log of changes names. */
+  readonly command?: string | undefined;
   readonly paths: {
     readonly keys: string;
     readonly builds: string;

@@ -1,7 +1,5 @@
 /** @file A vendor with a published tree, for the tests of buckets. */
 import { onTestFinished } from 'vitest';
-import { LEDGER_PATH } from '../src/licenses/records.ts';
-import { STATE_PATH } from '../src/tree/catalog-state.ts';
 import { yank, type Workspace } from '../src/index.ts';
 import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
 
@@ -14,7 +12,7 @@ export async function publishedVendor(env: Workspace['env']): Promise<VendorBox>
 }
 
 export function workingCopy({ workspace }: VendorBox): Map<string, string> {
-  return readTree(workspace.paths.tree, (path) => path.startsWith('.') && ![STATE_PATH, LEDGER_PATH].includes(path));
+  return readTree(workspace.paths.tree, (path) => /^\.publish\/(lock|journal|upload|staging)/.test(path));
 }
 
 export function deprecate({ workspace, passphrase }: VendorBox, reason: string): ReturnType<typeof yank> {

@@ -35,7 +35,8 @@ describe('metadata renewal', () => {
     const newer = { ...catalog, tiers: catalog.tiers.map((tier) => ({ ...tier, maxNodes: 5 })) };
     vendor.clock.set(NOW + 40 * DAY);
     const { tree } = vendor.workspace.paths;
-    const signed = (path: string): boolean => path.startsWith('tuf/metadata/') || path === '.publish/lock';
+    const signed = (path: string): boolean =>
+      path.startsWith('tuf/metadata/') || /^\.publish\/(lock|changes)/.test(path);
     const before = readTree(tree, signed);
     const result = await renew(vendor.workspace, vendor.passphrase, { catalog: newer });
     expect(result).toMatchObject({ written: true, plan: { release: { from: 1, to: 1 }, added: [] } });

@@ -5,12 +5,13 @@ import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, verifyArtifact, type MetadataStore } from '@hypersync/trust';
 import { afterEach, describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';
-import { artifactOf, readState, STATE_PATH, stateBytes, withArtifact } from '../src/tree/catalog-state.ts';
+import { artifactOf, readState, withArtifact } from '../src/tree/catalog-state.ts';
 import { signEvidence, signForNpm } from '../src/evidence.ts';
 import { publish, readKeys, rotateKeys, yank, type KeyRole, type YankRequest } from '../src/index.ts';
 import { openKeyring } from '../src/keyring.ts';
 import { packagePath } from '../src/tree/npm-metadata.ts';
 import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
+import { storeState } from './state/long-history.ts';
 
 const GOSSIP = '@hypersync/mechanism-gossip';
 
@@ -117,7 +118,7 @@ describe.for(['plugins', 'npm'] as const)('bytes that only the stolen %s key has
     const npmSignature = role === 'npm' ? await signForNpm(subject, signer) : real.npmSignature;
     writeFileSync(inTree(packagePath(GOSSIP, '1.0.0', 'tgz')), subject.tarball);
     writeFileSync(inTree(packagePath(GOSSIP, '1.0.0', 'sigstore.json')), bundle);
-    writeFileSync(inTree(STATE_PATH), stateBytes(withArtifact(state, { ...real, entry, npmSignature })));
+    storeState(workspace.paths.tree, withArtifact(state, { ...real, entry, npmSignature }));
   }
 
   it('are never re-signed, and the advice in the error completes the revocation', async () => {

@@ -3,10 +3,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8 } from '@hypersync/base';
-import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
+import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { requireRelease, releasesOf } from '../releases/history.ts';
-import { artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { artifactsIn, recentVersions, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { deferredSummary } from '../tree/deferred-version.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
 import { isJobCheckout } from '../clone/git.ts';
@@ -78,8 +79,8 @@ export async function withEvidence<T extends Change>(
 }
 
 /**
- * Selects the versions that a channel offers or that lack a bundle. Verifying every published version would make each
- * publication slower than the previous one.
+ * Selects the versions that a channel offers, and the new or recent ones that lack a bundle. Verifying every published
+ * version would make each publication slower than the previous one.
  */
 function needsCheck(
   { paths }: Workspace,
@@ -90,9 +91,16 @@ function needsCheck(
     .flatMap(releasesOf)
     .map((number) => requireRelease(state, number));
   const kinds = BUNDLE_KINDS.filter((kind) => kind !== 'witnessed' || isWitnessed);
-  return ({ entry: { name, version } }) =>
-    offered.some(({ packages }) => packages[name]?.[0] === version) ||
-    kinds.some((kind) => !existsSync(join(paths.tree, packagePath(name, version, bundleExtension(kind)))));
+  const recent = new Set(Object.keys(state.packages).flatMap((name) => recentVersions(state, name)));
+  return (artifact) => {
+    const { name, version } = artifact.entry;
+    const lacks = (kind: BundleKind): boolean =>
+      !existsSync(join(paths.tree, packagePath(name, version, bundleExtension(kind))));
+    return (
+      offered.some(({ packages }) => packages[name]?.[0] === version) ||
+      ((recent.has(artifact) || deferredSummary(artifact) === undefined) && kinds.some(lacks))
+    );
+  };
 }
 
 /**

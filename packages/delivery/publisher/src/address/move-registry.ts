@@ -35,9 +35,10 @@ export async function moveRegistry(
           const signed = signedAddress(state);
           const used = new Set([...(signed?.former ?? []), signed?.address ?? workspace.registry]);
           former = [...used].filter((one) => new URL(one).href !== new URL(address).href);
-          if (former.length === 0) return { state, artifacts: [] };
+          if (former.length === 0) return { state, artifacts: [], isRoutine: true };
           const text = JSON.stringify({ schemaVersion: 1, kind: 'registry-address', address, former });
-          return { state: { ...state, targets: { ...state.targets, [REGISTRY_ADDRESS_TARGET]: text } }, artifacts: [] };
+          const targets = { ...state.targets, [REGISTRY_ADDRESS_TARGET]: text };
+          return { state: { ...state, targets }, artifacts: [], isRoutine: true };
         });
   // A ceremony may still be abandoned, so the address is saved when the command is repeated after it.
   if (options.dryRun !== true && deferralOf(workspace) === undefined) writeFacts(workspace.directory, moved);

@@ -17,9 +17,11 @@ import {
   readObject,
   readVersion,
 } from '@hypersync/object-store';
-import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
+import type { ObjectStore, TreeIndex, TreeVersion } from '@hypersync/object-store';
 import { LEDGER_PATH } from '../licenses/records.ts';
-import { STATE_PATH } from '../tree/catalog-state.ts';
+import { isLogPath } from '../tree/change-log.ts';
+import { isStatePath } from '../tree/state-files.ts';
+import { isWholeDownload } from '../tree/superseded-files.ts';
 import { commitFiles, forgetUpload, readUpload, recordUpload, type TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import type { BucketLocation } from './location.ts';
@@ -42,8 +44,15 @@ export interface Bucket {
 type Digests = ReadonlyMap<string, string>;
 type OnStep = ((step: string) => void) | undefined;
 
-/** The files that pruning may remove: TUF targets, and numbered metadata other than roots. */
-const PRUNABLE = /^tuf\/(targets\/.+|metadata\/\d+\.(?!root\.json$).+)$/;
+/** The files that pruning may remove: installers, TUF targets, and numbered metadata other than roots. */
+const PRUNABLE = /^(installers\/|tuf\/targets\/|tuf\/metadata\/\d+\.(?!root\.json$))/;
+
+/**
+ * The files of versions and releases are most of a tree. They are read only if one of the last commits has written
+ * them, so that a publication does not read the whole history. Nothing is ever signed from the bucket's copy.
+ */
+const HISTORY = /^(packages\/.+\/-\/|tuf\/targets\/.+\/|\.publish\/versions\/@[^/]+\/[^/]+\/)/;
+const COMPARED_COMMITS = 20;
 
 /**
  * Opens a workspace's bucket and brings the working copy up to its head. The caller holds the tree's lock.
@@ -59,7 +68,7 @@ export async function openBucket(workspace: Workspace, recorded: BucketLocation,
     env,
   });
   const base = await readVersion(store);
-  const recovered = await catchUp(tree, store, base.files, onStep);
+  const recovered = await catchUp(tree, store, base, onStep);
   return {
     recovered,
     has: (path) => base.files.has(path),
@@ -105,7 +114,7 @@ export function workingFiles(tree: string): readonly { readonly path: string; re
   return readdirSync(tree, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(tree, join(entry.parentPath, entry.name)).replaceAll(sep, '/'))
-    .filter((path) => path === STATE_PATH || path === LEDGER_PATH || !path.startsWith('.'))
+    .filter((path) => isStatePath(path) || isLogPath(path) || path === LEDGER_PATH || !path.startsWith('.'))
     .map((path) => ({ path, read: () => readFileSync(join(tree, path)) }));
 }
 
@@ -114,8 +123,14 @@ function isConflict(thrown: unknown): thrown is HyperSyncError {
 }
 
 /** Completes an interrupted commit that reached the bucket and returns true, or discards one that did not. */
-async function catchUp(tree: string, store: ObjectStore, stored: TreeIndex, onStep: OnStep): Promise<boolean> {
-  const local: Digests = new Map(workingFiles(tree).map((file) => [file.path, sha512Hex(file.read())]));
+async function catchUp(tree: string, store: ObjectStore, version: TreeVersion, onStep: OnStep): Promise<boolean> {
+  const { files: stored, index } = version;
+  const digestOf = ({ path, read }: ReturnType<typeof workingFiles>[number]): string => {
+    const ref = stored.get(path);
+    const isSettled = ref !== undefined && ref.sequence < index.sequence - COMPARED_COMMITS && HISTORY.test(path);
+    return isSettled ? ref.sha512 : sha512Hex(read());
+  };
+  const local: Digests = new Map(workingFiles(tree).map((file) => [file.path, digestOf(file)]));
   const different = firstDifference(local, stored);
   if (different === undefined) {
     forgetUpload(tree);
@@ -134,8 +149,10 @@ async function catchUp(tree: string, store: ObjectStore, stored: TreeIndex, onSt
 }
 
 function firstDifference(expected: Digests, stored: TreeIndex): string | undefined {
+  // A clone lacks the single-file installers of a bucket, which Git ignores. Their digests are signed.
+  const isIgnored = (path: string): boolean => isWholeDownload(path) && !expected.has(path);
   return (
-    stored.keys().find((path) => stored.get(path)?.sha512 !== expected.get(path)) ??
+    stored.keys().find((path) => stored.get(path)?.sha512 !== expected.get(path) && !isIgnored(path)) ??
     expected.keys().find((path) => !stored.has(path) && !PRUNABLE.test(path))
   );
 }

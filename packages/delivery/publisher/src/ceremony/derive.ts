@@ -3,13 +3,13 @@ import { keyListDigest } from '../keyring.ts';
 import { signMetadata, type ReleaseRequest } from '../publication/release.ts';
 import { readListed } from '../releases/draft.ts';
 import { availableSuccessors } from '../successors/successor-files.ts';
-import { STATE_PATH, stateBytes, type CatalogState } from '../tree/catalog-state.ts';
+import type { CatalogState } from '../tree/catalog-state.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 
 /**
- * Derives all files of a change from its state, in the order in which they must become visible. Unlike `changeCatalog`,
- * it lets the caller choose the metadata that the change builds on.
+ * Derives the served files of a change from its state, in the order in which they must become visible. Unlike
+ * `changeCatalog`, it lets the caller choose the metadata that the change builds on.
  */
 export async function deriveFiles(request: Omit<ReleaseRequest, 'isMetadataRenewal'>): Promise<readonly TreeFile[]> {
   const { workspace, keyring, artifacts } = request;
@@ -25,7 +25,6 @@ export async function deriveFiles(request: Omit<ReleaseRequest, 'isMetadataRenew
     ...artifacts,
     ...npmFiles,
     ...metadata.filter((file) => !isTimestamp(file)),
-    { path: STATE_PATH, bytes: stateBytes(state) },
     ...metadata.filter(isTimestamp),
   ];
   return [...new Map(files.map((file) => [file.path, file])).values()];

@@ -1,6 +1,5 @@
-import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
-import { STATE_PATH, type CatalogState } from '../tree/catalog-state.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
 import { keyListDigest, openKeyring } from '../keyring.ts';
 import type { TufHeads } from '../tree/tuf-author.ts';
@@ -8,7 +7,7 @@ import type { Workspace } from '../workspace.ts';
 import type { Ceremony, CeremonyFile } from './ceremony-file.ts';
 import { isOfflineRole, OFFLINE_ROLES } from './deferral.ts';
 import { mergeChange } from './merge.ts';
-import { isOnlyRenewed, readPending, removePending, roleOf } from './pending-change.ts';
+import { isOnlyRenewed, readPending, removePending, roleOf, statesOf } from './pending-change.ts';
 import { rebase } from './rebase.ts';
 import { completedCeremony, signedBytes } from './signatures.ts';
 
@@ -34,13 +33,11 @@ export async function finishCeremony(
       const role = roleOf(file) ?? '';
       return isOfflineRole(role) ? { ...file, bytes: signedBytes(ceremony, role) } : file;
     });
-    const stateFile = files.find(({ path }) => path === STATE_PATH);
-    const state =
-      stateFile === undefined ? (pending.baseState ?? before) : (JSON.parse(fromUtf8(stateFile.bytes)) as CatalogState);
+    const { base, prepared: state } = statesOf(workspace, pending, before);
     const current = isOnlyRenewed(workspace, pending)
       ? { state, files: await rebase(files, { ...context, workspace, state, keyring }) }
-      : await mergeChange(workspace, { ceremony, base: pending.baseState, state, keyring, files }, context);
-    const change = { state: current.state, artifacts: [], signed: current.files };
+      : await mergeChange(workspace, { ceremony, base, state, keyring, files }, context);
+    const change = { state: current.state, artifacts: [], signed: current.files, isRoutine: true };
     return keyListDigest(pending.keys) === keyListDigest(context.keyring.records) ? change : { ...change, keyring };
   });
   removePending(workspace, returned.id);

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Draft } from '../releases/draft.ts';
 import { withRecall } from '../releases/recall.ts';
 import type { ChannelRecord } from '../releases/records.ts';
-import type { CatalogState } from '../tree/catalog-state.ts';
+import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import { stateDigest, versionDigest } from '../tree/state-files.ts';
 
 /** A ceremony's change of the catalog state. */
 export interface StateChange {
@@ -37,7 +38,7 @@ export function mergeState(current: Draft, change: StateChange): Draft | null {
  * since the start have widened, paused, resumed or aborted rollouts.
  */
 function withRolloutSteps(current: Draft, { base, prepared }: StateChange): Draft | null {
-  if (!isDeepStrictEqual({ ...current.state, channels: null }, { ...base, channels: null })) return null;
+  if (stateDigest({ ...current.state, channels: {} }) !== stateDigest({ ...base, channels: {} })) return null;
   const [before, now] = [base.channels ?? {}, current.state.channels ?? {}];
   const channels = { ...prepared.channels };
   for (const name of new Set([...Object.keys(before), ...Object.keys(now)])) {
@@ -59,19 +60,31 @@ function mergeChannel(base?: ChannelRecord, current?: ChannelRecord, prepared?: 
   return { ...prepared, rollout: { ...current.rollout, release, earlier } };
 }
 
+/** Whether a change has added a version or signed one again. A recall changes at most the channels of a version. */
+function hasNewSignatures(prepared: CatalogState, base: CatalogState): boolean {
+  return artifactsIn(prepared).some((artifact) => {
+    const old = base.packages[artifact.entry.name]?.[artifact.entry.version];
+    if (old === undefined) return true;
+    if (versionDigest(old) === versionDigest(artifact)) return false;
+    const [before, after] = [old, artifact].map((one) => ({ ...one, stage: null, channels: null }));
+    return !isDeepStrictEqual(before, after);
+  });
+}
+
 /**
  * Merges by applying the ceremony's change again to the current releases, so that a recall replaces the releases that
  * it affects now. Returns null if the change signs packages, or changes releases other than by a recall.
  */
 function withChangeRepeated(current: Draft, { base, prepared, replacesPackageKey }: StateChange): Draft | null {
   const signsPackages =
-    replacesPackageKey ||
-    !isDeepStrictEqual(prepared.packages, base.packages) ||
-    !isDeepStrictEqual(prepared.evidence, base.evidence);
+    replacesPackageKey || hasNewSignatures(prepared, base) || !isDeepStrictEqual(prepared.evidence, base.evidence);
   const recalls = [...prepared.yanked, ...base.yanked].filter(
     (yank) => ![prepared, base].every(({ yanked }) => yanked.some((other) => isDeepStrictEqual(other, yank))),
   );
-  if (signsPackages || (recalls.length === 0 && !isDeepStrictEqual(onlinePart(prepared), onlinePart(base))))
+  if (
+    signsPackages ||
+    (recalls.length === 0 && stateDigest({ ...base, ...onlinePart(prepared) }) !== stateDigest(base))
+  )
     return null;
   let draft = { ...current, state: { ...prepared, ...onlinePart(current.state) } };
   for (const { package: name, version } of recalls) {

@@ -27,8 +27,9 @@ export interface SignedChange {
   readonly files: readonly TreeFile[];
 }
 
-/** The prepared files that depend on neither channels nor licenses: packages, manifests, notes and targets. */
-const CONTENT = /^(packages\/.+\/-\/|tuf\/targets\/(?!.*\.(releases(-\d+)?|successors(-[a-p]{2})?)\.json$))/;
+/** The prepared files that depend on neither channels nor licenses: packages, installers and most targets. */
+const CONTENT =
+  /^(packages\/.+\/-\/|installers\/|tuf\/targets\/(?!.*\.(releases(-\d+)?|successors(-[a-p]{2})?)\.json$))/;
 
 /**
  * Merges a ceremony's state into the current one, and signs the online roles for the result.

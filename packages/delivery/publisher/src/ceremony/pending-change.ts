@@ -1,17 +1,33 @@
 /** @file The part of a ceremony that stays in the workspace: the prepared files, and the state that they build on. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { codes, fromUtf8, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  sha512Hex,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
 import { Metadata, MetadataKind } from '@tufjs/models';
 import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { readKeys, type KeyRecord } from '../keyring.ts';
+import { isStatePath, stateDigest } from '../tree/state-files.ts';
 import { namesIn, type TreeFile } from '../tree/tree-transaction.ts';
 import { indexDigestsIn, readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CeremonyFile } from './ceremony-file.ts';
 import type { PlannedBundle } from './deferral.ts';
 import { ceremoniesFolder, type Reservations } from './reservations.ts';
+
+/** Tells a {@link baseDigest} from those of releases up to 0.5.0. */
+const DIGEST_PREFIX = 'v2:';
+
+/** More than the JSON around one file of a pending change. */
+const ENTRY_BYTES = 32;
 
 /** A change that waits for the holders' signatures, as stored in `ceremonies/<id>.json`. */
 export interface PendingChange {
@@ -25,7 +41,9 @@ export interface PendingChange {
   readonly bundle?: PlannedBundle;
   /** Absent in a ceremony that release 0.2.0 started. */
   readonly reserved?: Reservations;
-  /** The state at the start. Absent in a ceremony that release 0.2.0 started, and in a recovery. */
+  /** The texts of the `stateFiles` at the start, by path. Absent in a recovery. */
+  readonly baseFiles?: Readonly<Record<string, string>>;
+  /** The state at the start, in a ceremony that releases 0.3.0 to 0.5.0 started. */
   readonly baseState?: CatalogState;
 }
 
@@ -34,15 +52,33 @@ export interface PendingChange {
  */
 export function baseDigest(workspace: Workspace): string {
   const { tree } = workspace.paths;
-  return digestOf([readState(tree, workspace.vendor), readKeys(workspace), indexDigestsIn(readHeads(tree).snapshot)]);
+  const state = stateDigest(readState(tree, workspace.vendor));
+  return `${DIGEST_PREFIX}${digestOf([state, readKeys(workspace), indexDigestsIn(readHeads(tree).snapshot)])}`;
+}
+
+/** Returns the state on which a ceremony builds, if it is known, and the state that the ceremony has prepared. */
+export function statesOf(
+  { paths, vendor }: Workspace,
+  { files, baseFiles, baseState }: PendingChange,
+  current: CatalogState,
+): { readonly base: CatalogState | undefined; readonly prepared: CatalogState } {
+  const before = Object.entries(baseFiles ?? {}).map(([path, text]) => [path, toUtf8(text)] as const);
+  const changed = files.filter(({ path }) => isStatePath(path)).map(({ path, bytes }) => [path, bytes] as const);
+  const base = baseFiles === undefined ? baseState : readState(paths.tree, vendor, new Map(before));
+  if (changed.length === 0) return { base, prepared: base ?? current };
+  return { base, prepared: readState(paths.tree, vendor, new Map([...before, ...changed])) };
 }
 
 /** Checks that nothing but metadata renewals has been published since a ceremony started. */
 export function isOnlyRenewed(workspace: Workspace, { base, ceremony }: PendingChange): boolean {
-  if (baseDigest(workspace) === base) return true;
+  if (base.startsWith(DIGEST_PREFIX)) return baseDigest(workspace) === base;
+  // Releases up to 0.5.0 digested the state as they stored it.
+  const { tree } = workspace.paths;
+  const stored = canonicalJson(readState(tree, workspace.vendor) as unknown as JsonValue);
+  const content = [JSON.parse(stored), readKeys(workspace)];
+  if (digestOf([...content, indexDigestsIn(readHeads(tree).snapshot)]) === base) return true;
   // Release 0.2.0 also digested the version of every role, so find the snapshot that was current at the start.
-  const content = [readState(workspace.paths.tree, workspace.vendor), readKeys(workspace)];
-  const folder = join(workspace.paths.tree, 'tuf', 'metadata');
+  const folder = join(tree, 'tuf', 'metadata');
   const snapshots = namesIn(folder).filter((name) => name.endsWith('.snapshot.json'));
   const listings = new Set(['[]', ...snapshots.map((name) => JSON.stringify(listedVersions(join(folder, name))))]);
   return listings
@@ -62,8 +98,18 @@ function digestOf(parts: readonly unknown[]): string {
   return sha512Hex(toUtf8(JSON.stringify(parts)));
 }
 
-/** Stores a pending change under the ID of its ceremony. */
+/**
+ * Stores a pending change under the ID of its ceremony.
+ * @throws HS-1008 if it would be too large to be read again.
+ */
 export function writePending(workspace: Workspace, change: PendingChange): void {
+  const texts = Object.values(change.baseFiles ?? {}).map((text) => JSON.stringify(text).length);
+  const sizes = change.files.map(({ path, bytes }) => path.length + (bytes.length * 4) / 3 + ENTRY_BYTES);
+  if ([...texts, ...sizes].reduce((sum, size) => sum + size, 2 * LIMITS.ceremonyBytes) > LIMITS.pendingCeremonyBytes) {
+    throw new HyperSyncError(codes.limitExceeded, 'This change is too large for a ceremony. Nothing was changed.', {
+      hint: 'Run hyper-publish publish --renew, and try again. If that does not help, mount the offline keys, and run the command without a ceremony.',
+    });
+  }
   const files = change.files.map(({ path, bytes }) => ({ path, base64: Buffer.from(bytes).toString('base64') }));
   writeDurably(pendingPath(workspace, change.ceremony.id), toUtf8(JSON.stringify({ ...change, files })), 0o600);
 }

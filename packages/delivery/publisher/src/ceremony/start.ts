@@ -7,6 +7,7 @@ import { changeCatalog } from '../publication/change-catalog.ts';
 import { readBounded } from '../durable-files.ts';
 import type { KeyRecord } from '../keyring.ts';
 import { readState } from '../tree/catalog-state.ts';
+import { stateFiles } from '../tree/state-files.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import { readHeads, requirePublished, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
@@ -32,7 +33,9 @@ export async function startCeremony(
     // A recovery gets no base state, which rules out a merge. A merge would renumber the online roles, and so undo the
     // skipped versions.
     const skipsVersions = (opened.proposed.targets?.signed.version ?? 0) > (readHeads(tree).targets?.version ?? 0) + 1;
-    if (!skipsVersions) pending = { ...pending, baseState: readState(tree, workspace.vendor) };
+    if (skipsVersions) return;
+    const base = stateFiles(readState(tree, workspace.vendor)).map(({ path, bytes }) => [path, fromUtf8(bytes)]);
+    pending = { ...pending, baseFiles: Object.fromEntries(base) };
   };
   const stageBundle = (bundle: PlannedBundle, contents: ReadonlyMap<string, Uint8Array>): void => {
     const files = [...contents].map(([path, bytes]) => ({ path, bytes }));

@@ -15,6 +15,8 @@ export interface CommonFlags {
   readonly pinFile?: string;
   readonly pinStdin?: boolean;
   readonly dryRun?: boolean;
+  /** The command's own name, such as `channel set`. */
+  readonly commandName?: string;
 }
 
 /** The dependencies of a command. */

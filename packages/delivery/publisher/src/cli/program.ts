@@ -67,7 +67,8 @@ export async function commandTree(
     command.action(async () => {
       const flags = command.opts<Parameters<typeof action>[1]>();
       const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
-      await execute(flags, (context) => action(context, flags, args));
+      const commandName = `${parent.parent === null ? '' : `${parent.name()} `}${command.name()}`;
+      await execute({ ...flags, commandName }, (context) => action(context, flags, args));
     });
     return command;
   };
@@ -141,7 +142,7 @@ function contextFor(
         // A scheduled metadata renewal may be allowed to write only to the tree.
         console.warning(errorFrom(thrown).message);
       }
-      return { ...workspace, onPublished: () => onPublished(workspace) };
+      return { ...workspace, command: flags.commandName, onPublished: () => onPublished(workspace) };
     },
     neededPassphrase: async () => {
       const secret = await passphrase();

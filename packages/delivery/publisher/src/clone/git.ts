@@ -2,6 +2,7 @@
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { STATE_PATH } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 
 /** The exit code of `git ls-files --error-unmatch` for a file that Git does not track. */
@@ -21,11 +22,21 @@ export function isJobCheckout(workspace: Workspace): boolean {
   return Boolean(env['CI']) && isTracked(workspace);
 }
 
-/** Finds a file of the tree that was committed with LF and checked out with CRLF. */
+/**
+ * Finds a file of the tree that was committed with LF and checked out with CRLF. A few files stand for all, because Git
+ * reads each one.
+ */
 export function findConvertedFile({ directory }: Workspace): string | undefined {
   if (!isInWorkTree(directory)) return undefined;
-  const { status, stdout } = listFiles(directory, '--eol', '--', 'tree', ':!*.tgz');
+  const { status, stdout } = listFiles(directory, '--eol', '--', `tree/${STATE_PATH}`, ':(glob)tree/*');
   return status === 0 ? /^i\/lf +w\/crlf .*\t(.+)$/m.exec(stdout)?.[1] : undefined;
+}
+
+/** Returns the name and the address with which Git would commit in the workspace, if they are configured. */
+export function gitIdentity({ directory, env = process.env }: Workspace): string | undefined {
+  const args = ['-c', 'user.useConfigOnly=true', 'var', 'GIT_AUTHOR_IDENT'];
+  const { status, stdout } = spawnSync('git', args, { cwd: directory, env, encoding: 'utf8' });
+  return status === 0 ? /^.*>/.exec(stdout)?.[0] : undefined;
 }
 
 function isInWorkTree(directory: string): boolean {

@@ -1,6 +1,7 @@
 /** @file Builds `install.sh` and the single-file installers that it downloads. */
 import { sha256Hex, sha512Hex, toUtf8 } from '@hypersync/base';
-import { downloadPath, INSTALL_SCRIPT_TARGET, parseInstallScript } from '@hypersync/manifest';
+import { downloadParts, downloadPath, INSTALL_SCRIPT_TARGET, parseInstallScript } from '@hypersync/manifest';
+import { readBucketLocation } from '../bucket/location.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
@@ -43,16 +44,25 @@ export async function buildDownloads(
   const packed = [];
   for (const platform of ONE_FILE_PLATFORMS.filter((one) => platforms.includes(one))) {
     workspace.onProgress({ step: 'pack', detail: platform });
-    const bytes = await packSelfExtracting(installer, source, platform);
+    const parts = await packSelfExtracting(installer, source, platform);
+    const bytes = Buffer.concat(parts);
     const node = requireNode(source, platform).version;
-    packed.push({ bytes, download: { platform, sha512: sha512Hex(bytes), size: bytes.length, node } });
+    packed.push({ parts, bytes, download: { platform, sha512: sha512Hex(bytes), size: bytes.length, node } });
   }
   const downloads = packed.map(({ download }) => download);
   const script = installScript(workspace.registry, downloads);
   return {
     target:
       packed.length === 0 ? null : JSON.stringify({ schemaVersion: 1, kind: 'install-script', script, downloads }),
-    files: packed.map(({ bytes, download }) => ({ path: downloadPath(download), bytes })),
+    files: packed.flatMap(({ parts: [head, node], bytes, download }) => {
+      // Hosts download from a bucket directly, so it needs the whole file.
+      if (readBucketLocation(workspace.directory) !== null) return [{ path: downloadPath(download), bytes }];
+      const [headPath, nodePath] = downloadParts(download.platform);
+      return [
+        { path: nodePath, bytes: node },
+        { path: headPath, bytes: head },
+      ];
+    }),
     summary: packed.map(({ bytes, download: { platform, size } }) => ({
       platform,
       bytes: size,

@@ -94,7 +94,7 @@ export async function publishInstaller(
       ...(downloads.target !== null && { [INSTALL_SCRIPT_TARGET]: downloads.target }),
     };
     // The downloads are always passed on, so that repeating the command restores one that is missing or damaged.
-    return { state: changed ? { ...before, targets } : before, artifacts: downloads.files };
+    return { state: changed ? { ...before, targets } : before, artifacts: downloads.files, isRoutine: true };
   });
   if (installer === undefined) throw new TypeError('the change was not computed');
   return { ...result, installer };

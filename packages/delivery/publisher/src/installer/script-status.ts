@@ -1,7 +1,13 @@
 /** @file Tells whether a new host can start with the registry's `install.sh`. */
 import { join } from 'node:path';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
-import { downloadPath, INSTALL_SCRIPT_TARGET, parseInstallScript, type InstallerDownload } from '@hypersync/manifest';
+import {
+  downloadParts,
+  downloadPath,
+  INSTALL_SCRIPT_TARGET,
+  parseInstallScript,
+  type InstallerDownload,
+} from '@hypersync/manifest';
 import { readBucketLocation } from '../bucket/location.ts';
 import { readBounded } from '../durable-files.ts';
 import type { RoleExpiry } from '../expiry.ts';
@@ -51,7 +57,9 @@ export function installScriptStatus(
 }
 
 function isIntact({ directory, paths }: Workspace, download: InstallerDownload): boolean {
-  const bytes = readBounded(join(paths.tree, downloadPath(download)), Number.MAX_SAFE_INTEGER);
+  const read = (path: string): Uint8Array | null => readBounded(join(paths.tree, path), Number.MAX_SAFE_INTEGER);
+  const parts = downloadParts(download.platform).flatMap((path) => read(path) ?? []);
+  const bytes = parts.length > 0 ? Buffer.concat(parts) : read(downloadPath(download));
   // Hosts download from the bucket, whose working copy need not have the file.
   return bytes === null ? readBucketLocation(directory) !== null : sha512Hex(bytes) === download.sha512;
 }

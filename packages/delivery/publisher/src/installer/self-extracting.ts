@@ -36,7 +36,7 @@ export async function writeSelfExtracting(
   files: InstallerFiles,
   options: { readonly checkout: string; readonly platform: OneFilePlatform; readonly out: string },
 ): Promise<string> {
-  const bytes = await packSelfExtracting(files, options.checkout, options.platform);
+  const bytes = Buffer.concat(await packSelfExtracting(files, options.checkout, options.platform));
   mkdirSync(options.out, { recursive: true });
   const target = join(options.out, `hyper-install-${options.platform}`);
   const partial = `${target}.partial`;
@@ -47,24 +47,34 @@ export async function writeSelfExtracting(
 }
 
 /**
- * Returns the bytes of a self-extracting installer. They are the same for the same inputs.
+ * Returns the bytes of a self-extracting installer, in two parts. They are the same for the same inputs, and the second
+ * depends only on Node.js.
  * @throws HS-1716 if the platform's Node.js is not installed.
  */
 export async function packSelfExtracting(
   files: InstallerFiles,
   checkout: string,
   platform: OneFilePlatform,
-): Promise<Uint8Array> {
+): Promise<readonly [head: Uint8Array, node: Uint8Array]> {
   const { directory, version } = requireNode(checkout, platform);
   const { component, parts } = contentsIn(files.get(SBOM_FILE)!);
+  const binary = readFileSync(join(directory, 'bin', 'node'));
   // These stay outside the installer's folder, whose files must equal those that `self-update` downloads.
   const beside = new Map([
-    ['node', readFileSync(join(directory, 'bin', 'node'))],
     ['node.LICENSE', readFileSync(join(directory, 'LICENSE'))],
     [SBOM_FILE, toUtf8(cycloneDx({ component, parts: [...parts, nodeComponent(platform, version)] }))],
+    ['node', binary],
   ]);
-  const payload = gzipSync(await packPayload(files, beside), { level: 6 });
-  return Buffer.concat([toUtf8(stub(payload, platform)), payload]);
+  const [own, shared] = compressInTwo(await packPayload(files, beside), binary.length);
+  return [Buffer.concat([toUtf8(stub(Buffer.concat([own, shared]), platform)), own]), shared];
+}
+
+/** Compresses an archive as two gzip members, which unpack as one. The second has the last file, of this size. */
+function compressInTwo(archive: Uint8Array, lastSize: number): readonly [Uint8Array, Uint8Array] {
+  const block = 512;
+  // A file has one block as its header, and two empty blocks end the archive.
+  const cut = archive.length - (Math.ceil(lastSize / block) + 3) * block;
+  return [gzipSync(archive.subarray(0, cut), { level: 6 }), gzipSync(archive.subarray(cut), { level: 6 })];
 }
 
 /** Whether the Node.js of a platform is installed, which a self-extracting installer needs. */
@@ -105,7 +115,7 @@ async function packPayload(files: InstallerFiles, beside: ReadonlyMap<string, Ui
   try {
     writeFiles(stage, beside, ['node']);
     writeFiles(join(stage, 'hyper-install'), files);
-    const paths = [...beside.keys(), 'hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`)];
+    const paths = ['hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`), ...beside.keys()];
     return await buffer(
       create({ cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true, strict: true }, paths),
     );

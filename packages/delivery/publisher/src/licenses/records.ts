@@ -103,6 +103,10 @@ export function requireRecords(workspace: Workspace): void {
  */
 export function ledgerFile(ledger: Ledger): TreeFile {
   const bytes = toUtf8(JSON.stringify({ schemaVersion: 1, kind: 'license-ledger', ...ledger }));
+  if (bytes.length > LIMITS.licenseLedgerBytes) {
+    const message = `The license ledger would have more than ${LIMITS.licenseLedgerBytes} bytes. Nothing was changed.`;
+    throw new HyperSyncError(codes.limitExceeded, message);
+  }
   parsed = { bytes, ledger };
   return { path: LEDGER_PATH, bytes };
 }

@@ -21,12 +21,9 @@ export async function revokeLicense(
     const license = findLicense(all, serial);
     if (!license.revoked) refuseUndoingDowngrade(license, all, workspace.clock.now());
     noteRemaining(workspace, license, all);
-    if (before.revokedSerials.includes(serial)) return { state: before, artifacts: [], isRevocation: true };
-    return {
-      state: { ...before, revokedSerials: byLatestEnd([...before.revokedSerials, serial], all) },
-      artifacts: [],
-      isRevocation: true,
-    };
+    const change = { artifacts: [], isRevocation: true, isRoutine: true };
+    if (before.revokedSerials.includes(serial)) return { ...change, state: before };
+    return { ...change, state: { ...before, revokedSerials: byLatestEnd([...before.revokedSerials, serial], all) } };
   });
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
 import { loadCatalog, RELEASE_PATHS, TIERS, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
@@ -8,7 +8,7 @@ import { checkAddress } from '../address/signed-address.ts';
 import { readBucketLocation } from '../bucket/location.ts';
 import type { Bucket } from '../bucket/working-copy.ts';
 import { withEvidence } from '../additional-evidence/update.ts';
-import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { readState, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
 import { isTracked } from '../clone/git.ts';
 import { checkTreeIntact } from '../clone/intact-tree.ts';
@@ -24,15 +24,25 @@ import { digestOf, type Draft } from '../releases/draft.ts';
 import { stableRelease } from '../releases/history.ts';
 import { withReplacedSignatures } from '../releases/re-signed.ts';
 import { planPublication } from './compare-trees.ts';
-import type { PublicationPlan } from './publication-plan.ts';
+import { describeChannels, type PublicationPlan } from './publication-plan.ts';
 import { isRenewed, signMetadata } from './release.ts';
 import { verifyAsClient } from './self-check.ts';
 import type { Signer } from '../signer.ts';
 import { availableSuccessors, type SuccessorFiles } from '../successors/successor-files.ts';
 import { withoutSuperseded } from '../successors/superseded.ts';
+import { logFile, publisherOf, type LoggedChange } from '../tree/change-log.ts';
+import { isStatePath, stateFiles } from '../tree/state-files.ts';
+import { supersededInstallers, supersededMetadata } from '../tree/superseded-files.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
-import { listedManifests, readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
+import {
+  isoSeconds,
+  listedManifests,
+  readHeads,
+  rootDocument,
+  signDocument,
+  type TufHeads,
+} from '../tree/tuf-author.ts';
 import { catalogOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 
@@ -59,9 +69,11 @@ export interface CatalogChange {
   readonly isRevocation?: boolean;
   /** Marks a change that cannot invalidate the additional bundles of earlier versions, unless their policy changes. */
   readonly isRoutine?: boolean;
+  /** The only package whose packument the change affects. By default, all are derived, which repairs damaged ones. */
+  readonly onlyPackument?: string;
   /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
   readonly keepsEvidence?: boolean;
-  /** All files of a change that a ceremony has signed. They are verified and written, and nothing is derived. */
+  /** The served files of a change that a ceremony has signed. They are verified and written as they are. */
   readonly signed?: readonly TreeFile[];
 }
 
@@ -146,7 +158,7 @@ export async function changeCatalog(
     if (!dryRun && asked.signed === undefined) await checkNotBehindRegistry(workspace, heads);
     const changed = asked.keepsEvidence === true ? asked : await withEvidence(workspace, passphrase, asked, context);
     const { state, artifacts } =
-      changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : changed;
+      changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : asked;
     const complete = { ...changed, state, artifacts };
     const outlook = { ...outlookOf(draft, complete, catalog), warnings: asked.warnings ?? [] };
     const plan = planPublication(draft, outlook, changed.catalog ?? catalog);
@@ -154,7 +166,7 @@ export async function changeCatalog(
     // A metadata renewal does not start the history of an older tree, because it signs no index.
     const isRenewal = changed.isMetadataRenewal === true && state === draft.state;
     const wanted = withRootRenewal(workspace, isRenewal ? { ...complete, state: stored } : complete, context);
-    const files = dryRun ? 0 : await writeChange(workspace, wanted, context, { ...options, bucket });
+    const files = dryRun ? 0 : await writeChange(workspace, wanted, context, { ...options, bucket, plan });
     if (!dryRun && deferralOf(workspace) === undefined) workspace.onPublished?.();
     const result = { plan, written: files > 0, files };
     return { ...result, recovered, expiries: roleExpiries(readHeads(tree), now) };
@@ -208,13 +220,14 @@ async function writeChange(
   workspace: Workspace,
   wanted: CatalogChange,
   context: ChangeContext,
-  { bucket, ...options }: ChangeOptions & { readonly bucket: Bucket | null },
+  { bucket, plan, ...options }: ChangeOptions & { readonly bucket: Bucket | null; readonly plan: PublicationPlan },
 ): Promise<number> {
   const { tree } = workspace.paths;
   const { heads, keyring, now } = context;
   const ring = wanted.keyring ?? keyring;
   const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
-  const state = { ...wanted.state, keys: keyListDigest(ring.records) };
+  const publishedBy = publisherOf(workspace);
+  const state = { ...withPublisher(wanted.state, plan.release.from, publishedBy), keys: keyListDigest(ring.records) };
   const isMetadataRenewal = wanted.isMetadataRenewal ?? false;
   const request = {
     workspace,
@@ -232,10 +245,12 @@ async function writeChange(
   // A rotation before the first publication changes only the keys and the root.
   const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
   const made = { state, files: isKeysOnly || wanted.signed !== undefined ? [] : await signMetadata(request) };
-  const all =
+  const served =
     wanted.signed ??
-    filesToWrite(workspace, ring, { ...wanted, isMetadataRenewal: isMetadataRenewal || isKeysOnly }, made, last);
-  const changed = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
+    servedFiles(workspace, ring, { ...wanted, isMetadataRenewal: isMetadataRenewal || isKeysOnly }, made, last);
+  const changed = withState(served, state).filter(
+    (file) => bucket?.has(file.path) === false || !hasContent(tree, file),
+  );
   const deferral = deferralOf(workspace);
   deferral?.stage(changed, ring.records);
   // An interrupted commit to a bucket may have been a revocation, whose files are still to be deleted.
@@ -243,7 +258,8 @@ async function writeChange(
   if (deferral !== undefined || (changed.length === 0 && !mustDelete)) return 0;
   // A ceremony or a recovery may revoke a license or a key too.
   const mayRevoke = mustDelete || wanted.keyring !== undefined || wanted.signed !== undefined;
-  const { files, remove } = await withoutSuperseded(tree, heads, changed, { keepsPrevious: !mayRevoke });
+  const { files, remove: successors } = await withoutSuperseded(tree, heads, changed, { keepsPrevious: !mayRevoke });
+  const remove = [...successors, ...supersededInstallers(tree, state, served), ...supersededMetadata(workspace, files)];
   if (!isKeysOnly && files.length > 0) {
     workspace.onProgress({ step: 'check', detail: 'verifying the release as an installer would' });
     await verifyAsClient(tree, workspace, files, { records: ring.records, now });
@@ -251,8 +267,9 @@ async function writeChange(
   if (files.length > 0) workspace.onProgress({ step: 'write', detail: `${files.length} files` });
   if (wanted.keyring !== undefined) stageKeys(workspace, ring.records);
   if (files.length + remove.length > 0) {
-    if (bucket === null) commitFiles(tree, files, options.onStep, remove);
-    else await bucket.commit(files, remove);
+    const logged = [logFile(tree, loggedChange(workspace, state, plan, { now, publishedBy })), ...files];
+    if (bucket === null) commitFiles(tree, logged, options.onStep, remove);
+    else await bucket.commit(logged, remove);
   }
   adoptKeys(workspace, made.state.keys);
   if (mayRevoke) await bucket?.deleteGarbage();
@@ -300,11 +317,44 @@ async function signedRoot(
   return { path: `tuf/metadata/${version}.root.json`, bytes };
 }
 
-/** Lists the files of a change in the order in which they must become visible. */
-function filesToWrite(
+/** Records who makes the releases that follow the release `last`. A ceremony's keep the one who started it. */
+function withPublisher(state: CatalogState, last: number, publishedBy: string): CatalogState {
+  const releases = state.releases?.map((record) => (record.number > last ? { publishedBy, ...record } : record));
+  return releases === undefined ? state : { ...state, releases };
+}
+
+function loggedChange(
+  { command }: Workspace,
+  { releases = [] }: CatalogState,
+  plan: PublicationPlan,
+  { now, publishedBy }: { readonly now: number; readonly publishedBy: string },
+): LoggedChange {
+  const channels = plan.channels ?? [];
+  const details = [
+    ...describeChannels(Object.fromEntries(channels.flatMap(({ channel, to }) => (to ? [[channel, to]] : [])))),
+    ...channels.filter(({ to }) => to === null).map(({ channel }) => `Channel ${channel} is removed.`),
+    ...(plan.details ?? []),
+  ];
+  const made = releases.map(({ number }) => number).filter((number) => number > plan.release.from);
+  return { time: isoSeconds(now), publishedBy, command: command ?? null, releases: made, details };
+}
+
+/** Adds the files of the state, before the timestamp and the root, which make a change visible. */
+function withState(files: readonly TreeFile[], state: CatalogState): readonly TreeFile[] {
+  const served = files.filter(({ path }) => !isStatePath(path));
+  const last = served.findIndex(({ path }) => /^tuf\/metadata\/(timestamp|\d+\.root)\.json$/.test(path));
+  return [
+    ...served.slice(0, last < 0 ? served.length : last),
+    ...stateFiles(state),
+    ...(last < 0 ? [] : served.slice(last)),
+  ];
+}
+
+/** Lists the served files of a change in the order in which they must become visible. */
+function servedFiles(
   workspace: Workspace,
   keyring: Keyring,
-  { artifacts, isMetadataRenewal = false }: CatalogChange,
+  { artifacts, isMetadataRenewal = false, onlyPackument }: CatalogChange,
   made: { readonly state: CatalogState; readonly files: readonly TreeFile[] },
   last: readonly TreeFile[],
 ): readonly TreeFile[] {
@@ -316,18 +366,19 @@ function filesToWrite(
     if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
     return bytes;
   };
-  const npmFiles = isMetadataRenewal ? [] : npmMetadataFiles(made.state, workspace, keyring.records, tarballOf);
-  const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
+  const npmFiles = isMetadataRenewal
+    ? []
+    : npmMetadataFiles(made.state, workspace, keyring.records, tarballOf, onlyPackument);
   const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
   const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');
   // Releases can share a file, such as their notes.
   const distinct = [...fresh].map(([path, bytes]) => ({ path, bytes }));
-  return [...distinct, ...npmFiles, ...metadata, state, ...timestamp, ...last];
+  return [...distinct, ...npmFiles, ...metadata, ...timestamp, ...last];
 }
 
 function hasContent(tree: string, file: TreeFile): boolean {
   const path = join(tree, file.path);
   if (!pathExists(path)) return false;
   const present = readBounded(path, Number.MAX_SAFE_INTEGER);
-  return present !== null && bytesEqual(present, file.bytes);
+  return present !== null && Buffer.compare(present, file.bytes) === 0;
 }

@@ -8,7 +8,7 @@ import {
   type Revocation,
   type TierManifest,
 } from '@hypersync/manifest';
-import { accessOf } from '../releases/access.ts';
+import { accessOf, packageTiers } from '../releases/access.ts';
 import { releasesOf, requireRelease } from '../releases/history.ts';
 import { isReleased, versionIn } from '../releases/release-lines/ancestry.ts';
 import type { ReleaseRecord } from '../releases/records.ts';
@@ -128,9 +128,11 @@ function stepChanges(before: CatalogState, after: CatalogState): readonly string
 function versionChanges(before: CatalogState, after: CatalogState): readonly string[] {
   const lines: string[] = [];
   let resigned = 0;
-  for (const { entry, stage, channels, facts } of artifactsIn(after)) {
+  for (const artifact of artifactsIn(after)) {
+    const old = before.packages[artifact.entry.name]?.[artifact.entry.version];
+    if (old === artifact) continue;
+    const { entry, stage, channels, facts } = artifact;
     const id = `${entry.name}@${entry.version}`;
-    const old = before.packages[entry.name]?.[entry.version];
     if (old === undefined && stage === 'candidate' && channels === undefined)
       lines.push(`${id} is served as a candidate, and is in no release.`);
     else if (
@@ -158,11 +160,12 @@ function yankChanges(before: readonly Revocation[], after: readonly Revocation[]
 
 /** Says where a tier that loses a package can still get it. */
 function remainingAccess(before: CatalogState, after: CatalogState): readonly string[] {
-  const [old, next] = [accessOf(before), accessOf(after)];
-  return [...next.packages].flatMap(([name, tier]) => {
-    const earlier = old.packages.get(name) ?? tier;
-    const isKept = Object.values(next.versions[name] ?? {}).some((lowest) => !tierCovers(lowest, tier));
-    if (tierCovers(earlier, tier) || !isKept) return [];
+  const old = packageTiers(before);
+  const raised = [...packageTiers(after)].filter(([name, tier]) => !tierCovers(old.get(name) ?? tier, tier));
+  const { versions } = raised.length === 0 ? { versions: undefined } : accessOf(after);
+  return raised.flatMap(([name, tier]) => {
+    const earlier = old.get(name) ?? tier;
+    if (Object.values(versions?.[name] ?? {}).every((lowest) => tierCovers(lowest, tier))) return [];
     return [
       `${tierName(earlier)} can still install ${name} from earlier releases, until you retire them with hyper-publish release retire.`,
     ];

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { STABLE, type Catalog, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy, unconfiguredEvidence } from '../additional-evidence/policy.ts';
-import { listBuilds, withTarball, type BuildFacts } from '../builds.ts';
+import { listBuilds, settledBuilds, withTarball, type BuildFacts } from '../builds.ts';
 import { readRecords } from '../licenses/records.ts';
 import { checkChannel } from '../releases/channel-names.ts';
 import { tiersOf, type Draft } from '../releases/draft.ts';
@@ -82,10 +82,10 @@ export async function publish(
 ): Promise<ChangeResult> {
   const { only = [], channel = STABLE, name, notes } = options;
   checkOptions(options);
-  const stored = listBuilds(workspace);
   const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
   return changeReleases(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
     checkChannel(before, channel);
+    const stored = listBuilds(workspace, settledBuilds(before, only));
     const hasBase =
       (only.length > 0 || options.withSettings === true) &&
       options.stage !== 'candidate' &&
@@ -238,7 +238,8 @@ export async function promote(
     const versions = wanted.map(({ entry }) => entry);
     const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
     const request = { stage: 'stable', dropFixes: what.dropFixes, versions, entries, before, note } as const;
-    return { ...(await withCheckedUpgrades(withNamedRelease(draft, request), before)), catalog: entries.catalog };
+    const promoted = await withCheckedUpgrades(withNamedRelease(draft, request), before);
+    return { ...promoted, catalog: entries.catalog, isRoutine: true };
   });
 }
 

@@ -74,7 +74,8 @@ export async function publishTestPackage(
     const stage = isPreRelease(build.version) ? 'candidate' : 'stable';
     // Revoking a key signs only those versions again whose builds the workspace has.
     storeBuild(workspace, build);
-    return { state: withArtifact(state, { ...artifact, stage }), artifacts: files, isRoutine: true };
+    const next = withArtifact(state, { ...artifact, stage });
+    return { state: next, artifacts: files, isRoutine: true, onlyPackument: NAME };
   });
 }
 

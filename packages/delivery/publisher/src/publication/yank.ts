@@ -36,7 +36,7 @@ export async function yank(
     if (replacement !== null) checkReplacement(before, name, version, replacement);
     const known = before.yanked.find((entry) => entry.package === name && entry.version === version);
     if (known?.level === level && known.reason === reason && known.replacement === replacement)
-      return withRecall(draft, recalled);
+      return { ...withRecall(draft, recalled), isRoutine: true };
     const others = before.yanked.filter((entry) => entry.package !== name || entry.version !== version);
     const at = new Date(now).toISOString();
     const yanked = level === 'none' ? others : [...others, { package: name, version, level, reason, replacement, at }];
@@ -44,7 +44,7 @@ export async function yank(
     // A key may have been revoked while the version was quarantined.
     const isLifted = isQuarantined(before, name, version) && level !== 'quarantine';
     const signed = isLifted && !dryRun ? await reSign(workspace, state, keyring) : { state };
-    return withRecall({ ...draft, ...signed }, recalled);
+    return { ...withRecall({ ...draft, ...signed }, recalled), isRoutine: !isLifted };
   });
 }
 

@@ -10,6 +10,8 @@ import { adoptKeys, algorithmOf, readKeys, type KeyRecord } from '../keyring.ts'
 import { preserveRecords } from '../licenses/records.ts';
 import { successorPathsIn } from '../successors/superseded.ts';
 import { readState, STATE_PATH } from '../tree/catalog-state.ts';
+import { isLogPath } from '../tree/change-log.ts';
+import { supersededInstallers } from '../tree/superseded-files.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, forgetUpload, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
 import { readHeads } from '../tree/tuf-author.ts';
@@ -57,7 +59,10 @@ export async function adoptTree(
     if (!dryRun) {
       preserveRecords(workspace, copy);
       // The backup may hold the successors of licenses that have been revoked since.
-      const remove = [...successorPathsIn(tree).difference(successorPathsIn(copy))];
+      const remove = [
+        ...successorPathsIn(tree).difference(successorPathsIn(copy)),
+        ...supersededInstallers(tree, readState(copy, workspace.vendor), files),
+      ];
       if (files.length + remove.length > 0) commitFiles(tree, files, undefined, remove);
       forgetUpload(tree);
       if (typeof source !== 'string') writeBucketLocation(workspace.directory, source);
@@ -101,6 +106,9 @@ function newFiles(tree: string, copy: string, seen: SeenMetadata, name: string):
     const [bytes, own] = [file.read(), readBounded(join(tree, file.path), LIMITS.storedFileBytes)];
     if (own !== null && bytesEqual(own, bytes)) return [];
     if (own !== null && /^tuf\/metadata\/\d/.test(file.path)) throw forked(name, file.path);
+    // The other tree may have dropped the metadata that would show a fork.
+    if (own !== null && isLogPath(file.path) && !bytesEqual(own, bytes.subarray(0, own.length)))
+      throw forked(name, file.path);
     return [{ path: file.path, bytes }];
   });
   const last = [STATE_PATH, 'tuf/metadata/timestamp.json', ...seen.newRoots.map(({ path }) => path)];

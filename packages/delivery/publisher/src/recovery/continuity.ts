@@ -5,7 +5,7 @@ import { anyText, decode, isObject, record } from '@hypersync/base/shape';
 import { isTracked } from '../clone/git.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { keyListDigest, type KeyRecord } from '../keyring.ts';
-import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import { type CatalogState } from '../tree/catalog-state.ts';
 import type { TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { publishedKeys, rolesAhead, withPublishedKeys } from './published-keys.ts';
@@ -63,9 +63,10 @@ export function checkKeysMatchTree(
 /** Throws HS-1703 if a state gives other bytes to a version that hosts have installed from a lost tree. */
 export function checkLostVersions({ directory }: Workspace, state: CatalogState): void {
   const lost = readLostVersions(directory);
-  for (const { entry } of artifactsIn(state)) {
-    const id = `${entry.name}@${entry.version}`;
-    if ((lost[id] ?? entry.tarball.sha512) === entry.tarball.sha512) continue;
+  for (const [id, sha512] of Object.entries(lost)) {
+    const cut = id.lastIndexOf('@');
+    const published = state.packages[id.slice(0, cut)]?.[id.slice(cut + 1)];
+    if (published === undefined || published.entry.tarball.sha512 === sha512) continue;
     throw new HyperSyncError(
       codes.versionImmutable,
       `${id} was published with other content before the tree was lost.`,

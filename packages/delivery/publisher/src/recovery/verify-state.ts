@@ -8,9 +8,10 @@ import { readBounded } from '../durable-files.ts';
 import type { KeyRecord, Keyring } from '../keyring.ts';
 import { workspaceRules } from '../publication/genuine-tarball.ts';
 import { signMetadata } from '../publication/release.ts';
+import { readListed } from '../releases/draft.ts';
 import type { Signer } from '../signer.ts';
 import { artifactsIn, isQuarantined, readState, type CatalogState } from '../tree/catalog-state.ts';
-import { packagePath } from '../tree/npm-metadata.ts';
+import { findForgedPage, packagePath } from '../tree/npm-metadata.ts';
 import { indexDigestsIn, readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
@@ -39,6 +40,10 @@ export async function verifyState(
     const state = withRecallsAsListed(readState(copy.paths.tree, copy.vendor), seen.catalog.revocations.yanked);
     const problem = await findDifference(copy, state, records);
     if (problem !== undefined) throw recoveryRefused(`it does not match the signed ${problem}.`);
+    const page = findForgedPage(state, copy, ({ entry }) =>
+      readListed({ ...copy.paths, artifacts: [] }, packagePath(entry.name, entry.version, 'tgz'), entry.tarball.sha512),
+    );
+    if (page !== undefined) throw recoveryRefused(`it does not match ${page}.`);
     for (const { entry } of artifactsIn(state)) {
       if (isQuarantined(state, entry.name, entry.version)) continue;
       const path = join(copy.paths.tree, packagePath(entry.name, entry.version, 'sigstore.json'));

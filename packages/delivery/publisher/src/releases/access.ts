@@ -1,6 +1,7 @@
 /** @file Derives from the releases which tier may download each version. */
 import { tierCovers, type TierId } from '@hypersync/manifest';
-import { selectedVersion, versionsOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { selectedVersion, type CatalogState } from '../tree/catalog-state.ts';
+import { lowestTier } from '../tree/deferred-version.ts';
 import { isStableOnly, stableRelease } from './history.ts';
 
 /** The lowest tier that may download each package and version. */
@@ -17,35 +18,38 @@ export interface Access {
  */
 export function accessOf(state: CatalogState): Access {
   const stable = stableRelease(state);
-  const released = new Map<string, TierId>();
-  for (const record of state.releases ?? []) {
-    if (record.retired || (record !== stable && isStableOnly(state, record))) continue;
-    for (const [name, [version, tier]] of Object.entries(record.packages)) {
-      const known = released.get(`${name}@${version}`);
-      if (known === undefined || tierCovers(known, tier)) released.set(`${name}@${version}`, tier);
-    }
-  }
-  const packages = new Map<string, TierId>();
+  const installable = (state.releases ?? []).filter(
+    (record) => !record.retired && (record === stable || !isStableOnly(state, record)),
+  );
+  const packages = packageTiers(state);
   const versions: Record<string, Record<string, TierId>> = {};
-  for (const name of Object.keys(state.packages).sort()) {
-    const artifacts = versionsOf(state, name);
-    const selected = selectedVersion(state, name);
-    const ofPackage =
-      stable?.packages[name]?.[1] ??
-      (selected === null ? artifacts.map(ownTier).reduce(higher, 'core') : ownTier(selected));
-    packages.set(name, ofPackage);
-    for (const artifact of artifacts) {
-      const { version } = artifact.entry;
-      const tier = released.get(`${name}@${version}`) ?? higher(ofPackage, ownTier(artifact));
+  for (const [name, ofPackage] of packages) {
+    const released = new Map<string, TierId>();
+    for (const record of installable) {
+      const [version, tier] = record.packages[name] ?? [];
+      if (version !== undefined && tier !== undefined && tierCovers(released.get(version) ?? tier, tier))
+        released.set(version, tier);
+    }
+    const artifacts = state.packages[name] ?? {};
+    // The order is the stored one, so that the derived files stay the same after the state is saved.
+    for (const version of Object.keys(artifacts).sort()) {
+      const tier = released.get(version) ?? higher(ofPackage, lowestTier(artifacts[version]!));
       if (tier !== ofPackage) (versions[name] ??= {})[version] = tier;
     }
   }
   return { packages, versions };
 }
 
-/** Returns the lowest tier by a version's own catalog entry. Every tier includes the runtime and the libraries. */
-function ownTier({ facts, placement }: PublishedArtifact): TierId {
-  return facts.kind === 'plugin' ? (placement?.mechanism.firstTier ?? 'qm-imperium') : 'core';
+/** Returns the lowest tier of each package, as `stable` has it. */
+export function packageTiers(state: CatalogState): Access['packages'] {
+  const stable = stableRelease(state);
+  const unreleased = (name: string): TierId => {
+    const selected = selectedVersion(state, name);
+    const artifacts = selected === null ? Object.values(state.packages[name] ?? {}) : [selected];
+    return artifacts.map(lowestTier).reduce(higher, 'core');
+  };
+  const names = Object.keys(state.packages).sort();
+  return new Map(names.map((name) => [name, stable?.packages[name]?.[1] ?? unreleased(name)]));
 }
 
 const higher = (a: TierId, b: TierId): TierId => (tierCovers(a, b) ? a : b);

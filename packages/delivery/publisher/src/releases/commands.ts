@@ -3,7 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Command } from 'commander';
 import { changeOptions, DROP_FIXES, report, withDryRun } from '../cli/catalog-commands.ts';
 import { wholeNumber, type AddCommand } from '../cli/command.ts';
-import { addDescribeCommands, addListCommands } from './list-commands.ts';
+import { addDescribeCommands, addListCommands, addLogCommand } from './list-commands.ts';
 
 const SIGNING = '--passphrase-file ~/passphrase';
 
@@ -13,6 +13,7 @@ export function addReleaseCommands(program: Command, add: AddCommand): void {
   const release = program.command('release').description('list, show, compare, require and retire releases');
   addListCommands(channel, release, add);
   addDescribeCommands(release, add);
+  addLogCommand(release, add);
   addSet(channel, add);
   addRolloutCommands(channel, add);
   addRequire(release, add);

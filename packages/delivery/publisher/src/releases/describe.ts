@@ -73,7 +73,7 @@ export function releaseDetails({ paths: { tree }, vendor }: Workspace, release: 
     issued,
     retired,
     required: record.step !== undefined,
-    publishedBy: null,
+    publishedBy: record.publishedBy ?? null,
     notes: notes && String(JSON.parse(fromUtf8(notes))),
     channels,
     packages,

@@ -2,12 +2,16 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { releaseNumberIn, STABLE } from '@hypersync/manifest';
 import { readState, type CatalogState } from '../tree/catalog-state.ts';
+import { RUNTIME } from '../tree/tier-contents.ts';
 import type { Workspace } from '../workspace.ts';
 import type { ChannelRecord, ReleaseRecord, RolloutRecord } from './records.ts';
 
 /** The releases and channels of a workspace. */
 export interface ReleaseHistory {
-  readonly releases: readonly (Pick<ReleaseRecord, 'number' | 'name' | 'issued' | 'copyOf' | 'retired' | 'step'> & {
+  readonly releases: readonly (Pick<
+    ReleaseRecord,
+    'number' | 'name' | 'issued' | 'copyOf' | 'retired' | 'step' | 'publishedBy'
+  > & {
     /** The version of each package, by name. */
     readonly packages: Readonly<Record<string, string>>;
   })[];
@@ -30,18 +34,21 @@ export interface ChannelStatus extends NamedRelease {
 /** Reads the releases and channels. It needs no passphrase, takes no lock and writes nothing. */
 export function readHistory({ paths, vendor }: Pick<Workspace, 'paths' | 'vendor'>): ReleaseHistory {
   const state = readState(paths.tree, vendor);
-  const releases = (state.releases ?? []).map(({ number, name, issued, copyOf, retired, step, packages }) => {
-    const versions = Object.entries(packages).map(([id, [version]]) => [id, version] as const);
-    return {
-      number,
-      name,
-      issued,
-      copyOf,
-      retired,
-      ...(step !== undefined && { step }),
-      packages: Object.fromEntries(versions),
-    };
-  });
+  const releases = (state.releases ?? []).map(
+    ({ number, name, issued, copyOf, retired, step, publishedBy, packages }) => {
+      const versions = Object.entries(packages).map(([id, [version]]) => [id, version] as const);
+      return {
+        number,
+        name,
+        issued,
+        copyOf,
+        retired,
+        ...(step !== undefined && { step }),
+        ...(publishedBy !== undefined && { publishedBy }),
+        packages: Object.fromEntries(versions),
+      };
+    },
+  );
   const channels = Object.entries(state.channels ?? {}).map(
     ([name, channel]) => [name, channelStatus(state, channel)] as const,
   );
@@ -120,7 +127,7 @@ export function releasesOf({ release, rollout }: ChannelRecord): readonly number
 
 /** Checks whether a release's runtime can load only the manifest in the tier's TUF role. */
 export function isStableOnly(state: CatalogState, { packages }: ReleaseRecord): boolean {
-  return Object.entries(packages).some(([name, [version]]) => state.packages[name]?.[version]?.stableOnly === true);
+  return state.packages[RUNTIME]?.[packages[RUNTIME]?.[0] ?? '']?.stableOnly === true;
 }
 
 /** Creates HS-1791, for a change that a release or channel cannot take. */

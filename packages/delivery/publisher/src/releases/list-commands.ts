@@ -36,7 +36,7 @@ export function addListCommands(channel: Command, release: Command, add: AddComm
       const width = Math.max(0, ...releases.map(({ name }) => name?.length ?? 0));
       const lines = releases.map(
         (one) =>
-          `${String(one.number).padStart(5)}  ${(one.name ?? '').padEnd(width)}  ${one.issued.slice(0, 10)}  ${describeRelease(one)}`,
+          `${String(one.number).padStart(5)}  ${(one.name ?? '').padEnd(width)}  ${one.issued.slice(0, 10)}  ${describeRelease(one)}${one.publishedBy === undefined ? '' : `; by ${one.publishedBy}`}`,
       );
       context.console.result(
         { kind: 'release-history', ...history, releases },
@@ -87,6 +87,20 @@ export function addDescribeCommands(release: Command, add: AddCommand): void {
       context.console.result({ kind: 'release-sbom', release, tier, sbom: JSON.parse(sbom) }, sbom.trimEnd());
     },
   ).option('--tier <tier>', 'list only what this tier installs (default: all tiers)');
+}
+
+/** Adds `release log`. */
+export function addLogCommand(release: Command, add: AddCommand): void {
+  const summary = 'list every change of the tree, with its time, its command and who ran it';
+  add(release, 'log', summary, ['hyper-publish release log'], async (context) => {
+    const { readLog } = await import('../tree/change-log.ts');
+    const changes = readLog((await context.workspace({ readOnly: true })).paths.tree);
+    const lines = changes.flatMap(({ time, command, publishedBy, details }) => [
+      `${time}  ${command ?? 'a program'}  by ${publishedBy}`,
+      ...details.map((detail) => `  ${detail}`),
+    ]);
+    context.console.result({ kind: 'change-log', changes }, lines.join('\n') || 'No change is recorded.');
+  });
 }
 
 function describeRelease(release: ReleaseHistory['releases'][number] & Partial<ReleaseSummary>): string {

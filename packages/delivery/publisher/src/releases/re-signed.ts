@@ -9,9 +9,10 @@ import { findChannel, stableRelease } from './history.ts';
  * release.
  */
 export function withReplacedSignatures(start: Draft, before: CatalogState): Draft {
-  const replaced = artifactsIn(start.state).filter(({ entry: { name, version, bundle } }) => {
-    const old = before.packages[name]?.[version];
-    return old !== undefined && old.entry.bundle.sha512 !== bundle.sha512;
+  const replaced = artifactsIn(start.state).filter((artifact) => {
+    const { entry } = artifact;
+    const old = before.packages[entry.name]?.[entry.version];
+    return old !== undefined && old !== artifact && old.entry.bundle.sha512 !== entry.bundle.sha512;
   });
   if (replaced.length === 0) return start;
   const ids = new Set(replaced.map(({ entry }) => `${entry.name}@${entry.version}`));

@@ -9,6 +9,8 @@ export interface ReleaseRecord {
   readonly number: number;
   readonly name: string | null;
   readonly issued: string;
+  /** Who made it. It is not published, and releases up to 0.5.0 did not record it. */
+  readonly publishedBy?: string;
   readonly notes: FileDigest | null;
   /** The earlier release that has the same contents. */
   readonly copyOf: number | null;

@@ -1,52 +1,8 @@
-import { join } from 'node:path';
-import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonValue } from '@hypersync/base';
-import { readBounded } from '../durable-files.ts';
-import { isCatalogState, type CatalogState, type PublishedArtifact } from './state-shape.ts';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { CatalogState, PublishedArtifact } from './state-shape.ts';
 
+export { readState, STATE_PATH } from './state-files.ts';
 export type { CatalogState, PackageFacts, PublishedArtifact, Stage } from './state-shape.ts';
-
-/** The path of the publisher's state, relative to the tree. */
-export const STATE_PATH = '.publish/catalog.json';
-const MAX_STATE_BYTES = 64 * 1024 * 1024;
-
-/**
- * Reads the publisher's state, which is empty before the first publication.
- * @throws HS-1710 if the state is damaged, or belongs to another vendor.
- */
-export function readState(tree: string, vendor: string): CatalogState {
-  const path = join(tree, STATE_PATH);
-  const bytes = readBounded(path, MAX_STATE_BYTES);
-  if (bytes === null) {
-    return {
-      schemaVersion: 1,
-      kind: 'publisher-state',
-      vendor,
-      release: 0,
-      packages: {},
-      yanked: [],
-      revokedSerials: [],
-      keys: null,
-    };
-  }
-  const value: unknown = parseJson(bytes, { maxBytes: MAX_STATE_BYTES, maxDepth: 16, source: path });
-  if (!isCatalogState(value)) {
-    throw new HyperSyncError(codes.treeInconsistent, `${path} is damaged: a field is missing or malformed.`, {
-      hint: 'Restore the file from Git, from the bucket or from a backup.',
-    });
-  }
-  if (value.vendor !== vendor) {
-    throw new HyperSyncError(
-      codes.treeInconsistent,
-      `${path} belongs to ${JSON.stringify(value.vendor)}, not to ${JSON.stringify(vendor)}.`,
-    );
-  }
-  return value;
-}
-
-/** Serializes the state as canonical JSON. */
-export function stateBytes(state: CatalogState): Uint8Array {
-  return canonicalJsonBytes(state as unknown as JsonValue);
-}
 
 /**
  * Looks up a published version.
@@ -106,14 +62,17 @@ export function bestVersion(
   name: string,
   isEligible: (artifact: PublishedArtifact) => boolean,
 ): PublishedArtifact | null {
-  const ranked = Object.values(state.packages[name] ?? {})
-    .filter(isEligible)
-    .sort(
-      (a, b) =>
-        yankSeverity(state, name, a.entry.version) - yankSeverity(state, name, b.entry.version) ||
-        compareVersions(b.entry.version, a.entry.version),
-    );
-  return ranked[0] ?? null;
+  const recalls = state.yanked.filter((yank) => yank.package === name);
+  const severities = new Map(recalls.map(({ version, level }) => [version, LEVELS.indexOf(level)]));
+  const order = (a: string, b: string): number =>
+    (severities.get(a) ?? 0) - (severities.get(b) ?? 0) || compareVersions(b, a);
+  const versions = state.packages[name] ?? {};
+  let best: string | undefined;
+  // The highest versions tend to come last, so that few others need to be tested.
+  for (const version of Object.keys(versions).reverse()) {
+    if ((best === undefined || order(version, best) < 0) && isEligible(versions[version]!)) best = version;
+  }
+  return best === undefined ? null : versions[best]!;
 }
 
 /** Checks whether the next release of a channel may contain a version. */
@@ -126,19 +85,30 @@ export function isPreRelease(version: string): boolean {
   return version.includes('-');
 }
 
-/** Lists a package's versions in their stored order, so that derived files stay the same after the state is saved. */
-export function versionsOf(state: CatalogState, name: string): readonly PublishedArtifact[] {
-  return Object.values(state.packages[name] ?? {}).sort((a, b) => (a.entry.version < b.entry.version ? -1 : 1));
+/** How many of a package's highest versions each publication checks against their builds and bundles. */
+const RECENT_VERSIONS = 20;
+
+/** Lists a package's highest versions. */
+export function recentVersions({ packages }: CatalogState, name: string): readonly PublishedArtifact[] {
+  const versions = packages[name] ?? {};
+  const highest = Object.keys(versions).sort(compareVersions).slice(-RECENT_VERSIONS);
+  return highest.flatMap((version) => versions[version] ?? []);
 }
 
 /** Lists every published version. */
 export function artifactsIn(state: CatalogState): readonly PublishedArtifact[] {
-  return Object.values(state.packages).flatMap((versions) => Object.values(versions));
+  const packages = Object.values(state.packages).map((versions) => Object.values(versions));
+  // With a long history, `flatMap` takes many times as long.
+  return ([] as PublishedArtifact[]).concat(...packages);
 }
+
+/** The versions that have been compared. A command compares each version of a long history many times. */
+const PARSED = new Map<string, ReturnType<typeof split>>();
 
 /** Compares versions by semver 2.0 precedence, without build metadata. The result is negative if `a` is lower. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [split(a), split(b)];
+  const left = PARSED.getOrInsertComputed(a, split);
+  const right = PARSED.getOrInsertComputed(b, split);
   for (let i = 0; i < 3; i++) {
     const difference = (left.numbers[i] ?? 0) - (right.numbers[i] ?? 0);
     if (difference !== 0) return difference;

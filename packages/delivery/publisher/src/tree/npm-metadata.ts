@@ -1,20 +1,23 @@
 import { createHash } from 'node:crypto';
-import { sha512Integrity, toUtf8 } from '@hypersync/base';
-import type { bundleExtension } from '@hypersync/manifest';
-import { tierCovers, TIERS } from '@hypersync/manifest';
+import { join } from 'node:path';
+import { bytesEqual, sha256Hex, sha512Integrity, toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
+import type { bundleExtension, Revocation } from '@hypersync/manifest';
+import { EARLIER_PAGES_FIELD, packumentPath, tierCovers, TIERS } from '@hypersync/manifest';
 import {
+  bestVersion,
   compareVersions,
   selectedVersion,
-  versionsOf,
-  isYanked,
   type CatalogState,
   type PublishedArtifact,
 } from './catalog-state.ts';
+import { readBounded } from '../durable-files.ts';
 import { npmKeyId } from '../evidence.ts';
 import type { KeyRecord } from '../keyring.ts';
 import { accessOf } from '../releases/access.ts';
+import { inOrderOfPublication, versionDigest } from './state-files.ts';
 import type { TreeFile } from './tree-transaction.ts';
-import type { VendorFacts } from '../workspace.ts';
+import type { VendorFacts, Workspace } from '../workspace.ts';
 
 /** Returns a version's file name without extension, such as `x-1.2.3` for `@hypersync/x`. */
 export function fileBase(name: string, version: string): string {
@@ -35,27 +38,32 @@ export function shasumOf(tarball: Uint8Array): string {
   return createHash('sha1').update(tarball).digest('hex');
 }
 
+type TarballOf = (artifact: PublishedArtifact) => Uint8Array;
+
+/** A packument keeps at least this many versions. The earlier ones move to pages of this size, which rarely change. */
+const VERSIONS_PER_PAGE = 50;
+
 /** Generates the unsigned files: the access tables, npm keys, packuments, tier views and `registry.json`. */
 export function npmMetadataFiles(
   state: CatalogState,
-  vendor: VendorFacts,
+  vendor: Workspace,
   keys: readonly KeyRecord[],
-  tarballOf: (artifact: PublishedArtifact) => Uint8Array,
+  tarballOf: TarballOf,
+  onlyPackument?: string,
 ): readonly TreeFile[] {
   const { packages: firstTiers, versions: exceptions } = accessOf(state);
-  const packuments: TreeFile[] = [];
-  for (const name of Object.keys(state.packages).sort()) {
-    const artifacts = Object.values(state.packages[name] ?? {});
-    const listed = artifacts.filter((artifact) => isListed(state, artifact));
-    packuments.push(file(`packages/${name}/packument.json`, packument(state, name, listed, vendor, tarballOf)));
-  }
+  const names = Object.keys(state.packages).sort();
+  const packuments = (onlyPackument === undefined ? names : [onlyPackument]).flatMap((name) =>
+    packumentFiles(state, name, vendor, tarballOf),
+  );
+  const visible = new Map(names.map((name) => [name, visibleVersions(state, name)]));
   const views = TIERS.map((id) => {
     const packages = Object.fromEntries(
       [...firstTiers]
         .filter(([, tier]) => tierCovers(id, tier))
         .map(([name]) => [
           name,
-          visibleVersions(state, name).filter((version) => tierCovers(id, exceptions[name]?.[version] ?? id)),
+          visible.get(name)?.filter((version) => tierCovers(id, exceptions[name]?.[version] ?? id)),
         ]),
     );
     return file(`views/${id}.json`, { schemaVersion: 1, kind: 'tier-view', tier: id, packages });
@@ -77,66 +85,119 @@ export function npmMetadataFiles(
   ];
 }
 
-/** Lists a package's stable versions that are not yanked, in ascending order. */
+/** Returns the recalls of a package, by version. */
+function recallsOf({ yanked }: CatalogState, name: string): ReadonlyMap<string, Revocation> {
+  return new Map(yanked.filter((recall) => recall.package === name).map((recall) => [recall.version, recall]));
+}
+
+/** Lists a package's stable versions that are not recalled, in ascending order. */
 function visibleVersions(state: CatalogState, name: string): readonly string[] {
-  return Object.values(state.packages[name] ?? {})
-    .filter(({ entry, stage }) => stage === 'stable' && !isYanked(state, name, entry.version))
-    .map(({ entry }) => entry.version)
+  const recalls = recallsOf(state, name);
+  return Object.entries(state.packages[name] ?? {})
+    .filter(([version, { stage }]) => stage === 'stable' && !recalls.has(version))
+    .map(([version]) => version)
     .sort(compareVersions);
 }
 
-/**
- * Checks whether a version appears in the packument. A yanked version appears only at the level `warn`, and is then
- * marked as deprecated.
- */
-function isListed(state: CatalogState, artifact: PublishedArtifact): boolean {
-  const yank = state.yanked.find(
-    (entry) => entry.package === artifact.entry.name && entry.version === artifact.entry.version,
-  );
-  return yank === undefined || yank.level === 'warn';
+/** A part of a package's versions, in the form of a packument. */
+interface Page {
+  readonly path: string;
+  /** The digest of everything that the page is derived from. */
+  readonly inputs: string;
+  content(): { readonly name: string; readonly versions: object; readonly time: object };
 }
 
-function packument(
-  state: CatalogState,
-  name: string,
-  artifacts: readonly PublishedArtifact[],
-  vendor: VendorFacts,
-  tarballOf: (artifact: PublishedArtifact) => Uint8Array,
-): unknown {
-  const sorted = [...artifacts].sort((a, b) => compareVersions(a.entry.version, b.entry.version));
+/**
+ * Divides a package's versions into pages, oldest first. The last one is for the packument itself. A recalled version
+ * appears only at the level `warn`, and is then marked as deprecated.
+ */
+function pagesOf(state: CatalogState, name: string, vendor: VendorFacts, tarballOf: TarballOf): readonly Page[] {
+  const recalls = recallsOf(state, name);
+  const all = inOrderOfPublication(Object.values(state.packages[name] ?? {}));
+  const earlier = Math.max(0, Math.floor(all.length / VERSIONS_PER_PAGE) - 1);
+  return Array.from({ length: earlier + 1 }, (_, page) => {
+    const artifacts = all.slice(page * VERSIONS_PER_PAGE, page < earlier ? (page + 1) * VERSIONS_PER_PAGE : undefined);
+    const inputs = artifacts.map((artifact) => {
+      const { level, reason } = recalls.get(artifact.entry.version) ?? {};
+      return [versionDigest(artifact), level, reason];
+    });
+    const content: Page['content'] = () => {
+      const listed = artifacts
+        .filter(({ entry }) => isListed(recalls.get(entry.version)))
+        .sort((a, b) => compareVersions(a.entry.version, b.entry.version))
+        .map((one) => [one.entry.version, versionOf(one, recalls.get(one.entry.version), vendor, tarballOf)]);
+      // npm compares these times with a registry key's expiry. Without them, an expired key would stay valid.
+      const times = artifacts.map(({ entry, published }) => [entry.version, published]);
+      return { name, versions: Object.fromEntries(listed), time: Object.fromEntries(times) };
+    };
+    const path = packumentPath(name, page < earlier ? page : undefined);
+    return { path, inputs: sha256Hex(toUtf8(JSON.stringify([vendor.registry, inputs]))), content };
+  });
+}
+
+function isListed(recall: Revocation | undefined): boolean {
+  return recall === undefined || recall.level === 'warn';
+}
+
+/** Generates a package's packument, and those of its earlier pages that the tree lacks. */
+function packumentFiles(state: CatalogState, name: string, workspace: Workspace, tarballOf: TarballOf): TreeFile[] {
+  const pages = pagesOf(state, name, workspace, tarballOf);
+  const earlier = pages.slice(0, -1);
+  const { versions, time } = pages.at(-1)?.content() ?? {};
+  const recalls = recallsOf(state, name);
+  const isShown = ({ entry }: PublishedArtifact): boolean => isListed(recalls.get(entry.version));
+  const highest = (isEligible: (artifact: PublishedArtifact) => boolean): PublishedArtifact | null =>
+    bestVersion({ ...state, yanked: [] }, name, (artifact) => isEligible(artifact) && isShown(artifact));
   const tags: Record<string, string> = {};
-  const latest = selectedVersion(state, name);
-  const candidate = sorted.findLast((artifact) => artifact.stage === 'candidate');
-  if (latest !== null && artifacts.includes(latest)) tags['latest'] = latest.entry.version;
-  if (candidate !== undefined) tags['candidate'] = candidate.entry.version;
-  const times = versionsOf(state, name).map(({ entry, published }) => [entry.version, published] as const);
-  const moments = times.map(([, time]) => time).sort();
-  return {
+  const [latest, candidate] = [selectedVersion(state, name), highest(({ stage }) => stage === 'candidate')];
+  if (latest !== null && isShown(latest)) tags['latest'] = latest.entry.version;
+  if (candidate !== null) tags['candidate'] = candidate.entry.version;
+  const moments = Object.values(state.packages[name] ?? {})
+    .map(({ published }) => published)
+    .sort();
+  const packument = {
     name,
     'dist-tags': tags,
-    versions: Object.fromEntries(
-      sorted.map((artifact) => [artifact.entry.version, versionOf(state, artifact, vendor, tarballOf)]),
-    ),
-    // npm compares these times with a registry key's expiry. Without them, an expired key would stay valid.
-    time: { created: moments[0], modified: moments.at(-1), ...Object.fromEntries(times) },
-    license: sorted.at(-1)?.manifest['license'] ?? 'Apache-2.0',
+    versions,
+    time: { created: moments[0], modified: moments.at(-1), ...time },
+    license: highest(() => true)?.manifest['license'] ?? 'Apache-2.0',
+    ...(earlier.length > 0 && { [EARLIER_PAGES_FIELD]: earlier.map(({ inputs }) => inputs) }),
   };
+  const kept = keptPages(workspace.paths.tree, name, earlier);
+  const fresh = earlier.filter((page) => !kept.includes(page)).map((page) => file(page.path, page.content()));
+  return [...fresh, file(packumentPath(name), packument)];
+}
+
+/** Selects the pages that the tree has already, according to its packument. A damaged packument vouches for none. */
+function keptPages(tree: string, name: string, pages: readonly Page[]): readonly Page[] {
+  if (pages.length === 0) return [];
+  const listing = Buffer.from(readBounded(join(tree, packumentPath(name)), Infinity) ?? []).toString('latin1');
+  const listed = new Set(listing.slice(listing.lastIndexOf(`"${EARLIER_PAGES_FIELD}"`)).split('"'));
+  return pages.filter(({ path, inputs }) => listed.has(inputs) && pathExists(join(tree, path)));
+}
+
+/** Returns the path of a page that a publication would keep, although the state does not lead to its bytes. */
+export function findForgedPage(state: CatalogState, workspace: Workspace, tarballOf: TarballOf): string | undefined {
+  const { tree } = workspace.paths;
+  return Object.keys(state.packages)
+    .flatMap((name) => keptPages(tree, name, pagesOf(state, name, workspace, tarballOf).slice(0, -1)))
+    .find(({ path, content }) => {
+      const present = readBounded(join(tree, path), Infinity);
+      return present !== null && !bytesEqual(present, file(path, content()).bytes);
+    })?.path;
 }
 
 function versionOf(
-  state: CatalogState,
   artifact: PublishedArtifact,
+  recall: Revocation | undefined,
   vendor: VendorFacts,
-  tarballOf: (artifact: PublishedArtifact) => Uint8Array,
+  tarballOf: TarballOf,
 ): unknown {
   const { entry, manifest, npmSignature } = artifact;
-  const yank = state.yanked.find(
-    (candidate) => candidate.package === entry.name && candidate.version === entry.version,
-  );
   return {
     ...manifest,
     _id: `${entry.name}@${entry.version}`,
-    ...(yank?.level === 'warn' ? { deprecated: yank.reason } : {}),
+    ...(recall === undefined ? {} : { deprecated: recall.reason }),
     dist: {
       tarball: `${vendor.registry}/${entry.name}/-/${fileBase(entry.name, entry.version)}.tgz`,
       integrity: sha512Integrity(entry.tarball.sha512),

@@ -1,4 +1,4 @@
-/** @file The shape of the publisher's state, as every release since 0.1.0 has stored it. */
+/** @file The shape of the publisher's state. Releases 0.1.0 to 0.5.0 stored it as one file. */
 import { isSha512Hex, type JsonObject } from '@hypersync/base';
 import {
   anyText,
@@ -58,6 +58,14 @@ export interface PublishedArtifact {
   readonly manifest: JsonObject;
 }
 
+/** What a package's index says about an earlier version, so that most commands need not read the version's file. */
+export interface VersionSummary extends Pick<PublishedArtifact, 'published' | 'stage' | 'channels' | 'stableOnly'> {
+  /** The lowest tier by the version's own catalog entry. */
+  readonly tier: TierId;
+  /** The digest of the version's file. */
+  readonly sha256: string;
+}
+
 /** The publisher's state, from which all served files are derived. It is stored in the tree but never served. */
 export interface CatalogState {
   readonly schemaVersion: 1;
@@ -83,7 +91,7 @@ export interface CatalogState {
 }
 
 /** Accepts an object whose values all have one shape. */
-function valuesOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
+export function valuesOf<T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> {
   return (value): value is Record<string, T> => isObject(value) && Object.values(value).every(shape);
 }
 
@@ -105,7 +113,16 @@ const FACTS: readonly Shape<PackageFacts>[] = [
   record({ kind: oneOf('library') }),
 ];
 
-const isArtifact = record<PublishedArtifact>({
+const summarized = {
+  published: anyText,
+  stage: oneOf('candidate', 'stable'),
+  channels: optional(list(anyText)),
+  stableOnly: optional((value) => value === true),
+};
+
+export const isVersionSummary = record<VersionSummary>({ ...summarized, tier: isTier, sha256: anyText });
+
+export const isArtifact = record<PublishedArtifact>({
   entry: record<ArtifactEntry>({
     name: anyText,
     version: anyText,
@@ -114,12 +131,9 @@ const isArtifact = record<PublishedArtifact>({
     bundle: isDigest,
   }),
   facts: (facts): facts is PackageFacts => FACTS.some((shape) => shape(facts)),
-  stage: oneOf('candidate', 'stable'),
-  channels: optional(list(anyText)),
+  ...summarized,
   placement: optional(servedPart<Placement>()),
-  stableOnly: optional((value) => value === true),
   shasum: optional(anyText),
-  published: anyText,
   signedBy: anyText,
   npmSignature: record({ keyid: anyText, sig: anyText }),
   manifest: servedPart<JsonObject>(),
@@ -128,10 +142,11 @@ const isArtifact = record<PublishedArtifact>({
 const isVersionAndTier = (value: unknown): value is readonly [string, TierId] =>
   Array.isArray(value) && anyText(value[0]) && isTier(value[1]);
 
-const isRelease = record<ReleaseRecord>({
+export const isRelease = record<ReleaseRecord>({
   number: count,
   name: nullable(anyText),
   issued: anyText,
+  publishedBy: optional(anyText),
   notes: nullable(isDigest),
   copyOf: nullable(count),
   parents: optional(list(count)),

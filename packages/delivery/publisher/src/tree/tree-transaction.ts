@@ -20,8 +20,6 @@ interface Journal {
   readonly remove?: readonly string[];
 }
 
-const MAX_FILE = 256 * 1024 * 1024;
-
 /**
  * Writes all files to the tree, or none. It stages and fsyncs them, writes the journal (the commit point, after which
  * recovery completes the publication), and then renames them into place in order.
@@ -35,6 +33,11 @@ export function commitFiles(
   remove: readonly string[] = [],
 ): void {
   const staging = join(tree, '.publish', 'staging');
+  const large = files.find(({ bytes }) => bytes.length > LIMITS.storedFileBytes);
+  if (large !== undefined) {
+    const message = `${large.path} would have more than ${LIMITS.storedFileBytes} bytes. Nothing was changed.`;
+    throw new HyperSyncError(codes.limitExceeded, message);
+  }
   onStep('clear');
   rmSync(staging, { recursive: true, force: true });
   try {
@@ -97,9 +100,10 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
     if (pathExists(staged)) {
       onStep(`place ${path}`);
       place(staged, tree, path);
-      folders.add(dirname(target));
+      // The folders above may be new too.
+      for (let folder = path; folder !== '.';) folders.add(join(tree, (folder = dirname(folder))));
     }
-    const placed = readBounded(target, MAX_FILE);
+    const placed = readBounded(target, LIMITS.storedFileBytes);
     if (placed === null || sha512Hex(placed) !== sha512) {
       throw new HyperSyncError(
         codes.treeInconsistent,
@@ -130,7 +134,7 @@ function place(staged: string, tree: string, path: string): void {
     if (isServed(path)) {
       makeReadableParents(tree, path);
       makeReadable(staged);
-    }
+    } else mkdirSync(dirname(target), { recursive: true });
     renameSync(staged, target);
   } catch (cause) {
     throw diskError(target, cause);
@@ -144,8 +148,9 @@ function writeJournal(file: string, files: readonly TreeFile[], remove: readonly
 }
 
 function readJournal(path: string): Journal {
-  const bytes = readBounded(path, LIMITS.tufTargetsBytes) ?? new Uint8Array();
-  const value: unknown = parseJson(bytes, { maxBytes: LIMITS.tufTargetsBytes, maxDepth: 6, source: path });
+  // The journal has no limit, because revoking a key replaces the signatures of every version.
+  const bytes = readBounded(path, Infinity) ?? new Uint8Array();
+  const value: unknown = parseJson(bytes, { maxBytes: Infinity, maxDepth: 6, source: path });
   if (!isJournal(value))
     throw new HyperSyncError(codes.treeInconsistent, `${path} is not the journal of a publication.`);
   return value;

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { sha256Hex, sha512Hex, toUtf8 } from '@hypersync/base';
+import { sha256Hex, canonicalJson, sha512Hex, toUtf8 } from '@hypersync/base';
 import { memoryMetadataStore, OFFLINE_PATHS, OFFLINE_PERMIT, openTrustedCatalog } from '@hypersync/trust';
 import { extract } from 'tar';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -181,7 +181,8 @@ test('a ceremony with the base digest of release 0.2.0 survives the renewal of t
   const { directory, paths } = vendor.workspace;
   const [file = ''] = readdirSync(join(directory, 'ceremonies')).map((name) => join(directory, 'ceremonies', name));
   const { ceremony, keys, files } = JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
-  const parts = [1, ['1.targets.json', '1.tier-core.json'], readState(paths.tree, 'Acme'), readKeys(vendor.workspace)];
+  const stored = JSON.parse(canonicalJson(readState(paths.tree, 'Acme') as never));
+  const parts = [1, ['1.targets.json', '1.tier-core.json'], stored, readKeys(vendor.workspace)];
   writeFileSync(file, JSON.stringify({ base: sha512Hex(toUtf8(JSON.stringify(parts))), ceremony, keys, files }));
   advance(100);
   expect(await run('publish', '--renew')).toMatchObject(OK);

@@ -19,7 +19,7 @@ function dropField(path: string, field: string): void {
 
 it.each(['yanked', 'signedBy', 'retired'])('refuses a publisher state that lacks the field %s', (field) => {
   const { paths, vendor: name } = vendor.workspace;
-  dropField(join(paths.tree, STATE_PATH), field);
+  dropField(join(paths.tree, field === 'retired' ? '.publish/releases/0000.json' : STATE_PATH), field);
   expect(() => readState(paths.tree, name)).toThrow(expect.objectContaining({ code: codes.treeInconsistent }) as Error);
 });
 

@@ -179,9 +179,9 @@ describe('if the served tree survives', () => {
   });
 
   test.each([
-    ['without a recall', /"yanked":\[.*?\]/, '"yanked":[]', 'targets.json'],
-    ['without a revoked license', '"revokedSerials":["L-1"]', '"revokedSerials":[]', 'targets.json'],
-    ['with a lower release number', /"release":2,"releases"/, '"release":1,"releases"', 'releases.json'],
+    ['without a recall', /"yanked": \[\n.*\]/s, '"yanked":[]', 'targets.json'],
+    ['without a revoked license', '"revokedSerials": ["L-1"]', '"revokedSerials":[]', 'targets.json'],
+    ['with a lower release number', /^  "release": 2,/m, '"release":1,', 'releases.json'],
   ])('a state %s is refused', async (_name, pattern, replacement, signed) => {
     await workAfterBackup();
     const file = path(`served/${STATE_PATH}`);
