@@ -98,6 +98,7 @@ jobs:
             echo "$mine" >"$RUNNER_TEMP/lock"
           done
           git pull --ff-only
+          git rev-parse HEAD >"$RUNNER_TEMP/start"
 
       - name: Run the task
         timeout-minutes: 30
@@ -159,9 +160,10 @@ jobs:
         timeout-minutes: 5
         run: |
           rm -rf keys licenses
+          start=$(cat "$RUNNER_TEMP/start" 2>/dev/null) || exit 0
           git add --all
           # Builds that this run has not published must not slip into the next release.
-          if git diff --cached --quiet -- tree; then git reset --quiet -- builds; fi
+          if git diff --cached --quiet "$start" -- tree; then git reset --quiet -- builds; fi
           git diff --cached --quiet || git commit --quiet --message "$TASK $SUBJECT"
           [ -z "$(git rev-list '@{upstream}..')" ] || git push
 

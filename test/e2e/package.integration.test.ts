@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
+import { checkoutRevision, REVISION_FILE } from '../../packages/delivery/publisher/src/build/source-revision.ts';
 import { findSdkSources } from '../../packages/delivery/publisher/src/build/sdk-sources.ts';
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
@@ -140,6 +141,13 @@ describe('the npm package', () => {
       ...workspace,
     ]);
     expect(JSON.parse(readFileSync(at('new/vendor.json'), 'utf8'))).toMatchObject({ vendor: 'Acme' });
+  });
+
+  it('has the notices of its programs, and the revision that it was packed from', () => {
+    const root = at('tools/node_modules/hypersync-workspace');
+    expect(readFileSync(join(root, 'deployment/dist/THIRD-PARTY-NOTICES'), 'utf8')).toMatch(/^fastify [^]*^tar /m);
+    expect(JSON.parse(readFileSync(join(root, REVISION_FILE), 'utf8'))).toEqual(checkoutRevision(clone));
+    expect(deploymentFile('publish.yaml')).toContain('workflow_dispatch');
   });
 
   it('builds the same packages and installer as the checkout', async () => {

@@ -186,6 +186,15 @@ it('a failed job saves what it has published, but not what it has only built', {
 
   expect((await run({ task: 'release', subject: 'gossip', version: '7.0.0', name: '7' })).code).toBe(64);
   expect(git(workspace.directory, 'ls-files')).not.toContain('7.0.0');
+
+  const mirror = { name: 'down', address: `http://127.0.0.1:${await freePort()}`, tier: 'core', allowAnonymous: true };
+  writeFileSync(join(workspace.directory, 'mirrors.json'), JSON.stringify({ mirrors: [mirror] }));
+  git(workspace.directory, 'add', 'mirrors.json');
+  git(workspace.directory, 'commit', '--message', 'Add a mirror');
+  git(workspace.directory, 'push', origin, 'main');
+  const behind = await run({ task: 'release', subject: 'gossip', version: '7.0.1', channel: 'beta' });
+  expect([behind.code === 0, behind.log]).toEqual([false, expect.stringMatching(/error HS-[^]*\bdown\b/)]);
+  expect(git(workspace.directory, 'ls-files')).toMatch(/^builds\/.*7\.0\.1\.json$[^]*^tree\/.*7\.0\.1\.tgz$/m);
   expect(await run({ task: 'renew-metadata', level: 'warn' })).toEqual({
     code: 64,
     log: expect.stringContaining('takes no level'),

@@ -136,3 +136,9 @@ it('the copy button of a terminal session copies only its commands', async () =>
   await session.locator('button.copy').click();
   await expect.poll(() => page.evaluate('navigator.clipboard.readText()')).toBe(commands!.join('\n'));
 });
+
+it('has the license notices of the libraries that browsers get', () => {
+  expect(readFileSync(join(out, 'THIRD-PARTY-NOTICES'), 'utf8')).toMatch(
+    /^@mermaid-js\/tiny [^]*^@vue\/runtime-core /m,
+  );
+});
