@@ -42,8 +42,8 @@ export async function openAtCurrentAddress(
   let opened = await open(known).catch(async (thrown: unknown) => {
     checkInterrupted(context);
     if (known === given || !isHyperSyncError(thrown)) throw thrown;
-    // The registry may have moved on, or back. Otherwise the first error is the one that matters.
     address = given;
+    // The registry may have moved on, or back. Otherwise the first error is the one that matters.
     return open(given).catch(() => Promise.reject(thrown));
   });
   try {

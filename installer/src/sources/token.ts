@@ -1,4 +1,4 @@
-/** @file Gets the host's credential for an npm registry. It is read anew each time, because it may last only an hour. */
+/** @file Gets the host's credential for an npm registry. It is read anew each time, because it may expire. */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -21,7 +21,7 @@ async function startRedirect(target: () => string) {
     response.writeHead(301, { location: target() + url }).end();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const stop = (): void => void server.close().closeAllConnections();
+  const stop = (): void => server.close().closeAllConnections();
   onTestFinished(stop);
   return { address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, credentials, stop };
 }

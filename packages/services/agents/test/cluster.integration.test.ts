@@ -51,7 +51,9 @@ async function startCluster(size: number): Promise<NatsServer[]> {
 
 it('a gateway starts on a cluster of two servers', async () => {
   const pair = await startCluster(2);
-  onTestFinished(async () => void (await Promise.all(pair.map((server) => server.kill()))));
+  onTestFinished(async () => {
+    await Promise.all(pair.map((server) => server.kill()));
+  });
   const gateway = await open(pair[0]!);
   await gateway.register({ id: 'a' }, () => 'from a');
   expect(await ask(gateway, 'a')).toBe('from a');
