@@ -360,3 +360,15 @@ test('start refuses a command that it cannot defer or that needs no offline key'
   expect(await start('publish')).toMatchObject(refused('needs no signature'));
   expect(await start('yank')).toMatchObject({ code: 64 });
 });
+
+test('the holders see the new address of a registry, which the workspace takes only after the ceremony', async () => {
+  const move = ['registry', 'move', 'https://new.example'];
+  const facts = (): string => readFileSync(join(vendor.workspace.directory, 'vendor.json'), 'utf8');
+  expect(await run(...move)).toMatchObject(refused('keys ceremony start'));
+  expect(await start(...move)).toMatchObject(OK);
+  expect((await sign('targets-1')).stderr).toMatch(/registry-address\.json.*new\.example/);
+  expect(facts()).not.toContain('new.example');
+  await complete('targets-2');
+  expect(await run(...move)).toMatchObject(OK);
+  expect(facts()).toContain('"https://new.example"');
+});
