@@ -13,6 +13,14 @@ const BLOCK = 512;
  * @throws RangeError if a path does not fit a tar header.
  */
 export function packFiles(files: ReadonlyMap<string, Uint8Array>, fields: HeaderData = {}): Uint8Array {
+  const zipped = gzip(archiveOf(files, fields), { level: 9, legacyHash: false });
+  // Byte 9 names the operating system. 255 means unknown (RFC 1952).
+  zipped[9] = 255;
+  return Buffer.from(zipped.buffer, zipped.byteOffset, zipped.length);
+}
+
+/** Returns the uncompressed archive of {@link packFiles}. */
+export function archiveOf(files: ReadonlyMap<string, Uint8Array>, fields: HeaderData = {}): Uint8Array {
   const blocks = [...files]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([path, bytes]) => {
@@ -23,8 +31,5 @@ export function packFiles(files: ReadonlyMap<string, Uint8Array>, fields: Header
         throw new RangeError(`The name ${path} is too long for a tar header.`);
       return [block, bytes, Buffer.alloc((BLOCK - (bytes.length % BLOCK)) % BLOCK)];
     });
-  const zipped = gzip(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK)]), { level: 9, legacyHash: false });
-  // Byte 9 names the operating system. 255 means unknown (RFC 1952).
-  zipped[9] = 255;
-  return Buffer.from(zipped.buffer, zipped.byteOffset, zipped.length);
+  return Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK)]);
 }

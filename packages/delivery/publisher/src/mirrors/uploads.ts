@@ -1,9 +1,11 @@
 /** @file Makes the tarballs that a mirror gets, under their own names or in the scope that it demands. */
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import { toUtf8, type JsonObject } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
+import { archiveOf } from '@hypersync/manifest/pack-files';
 import { METADATA_PACKAGE, nameInScope, SIGNED_TARBALL, type NpmUpload } from '@hypersync/registry-client';
 import { entriesSync } from 'tar';
-import { packTarball } from '../build/tarball.ts';
 import type { PublishedArtifact } from '../tree/catalog-state.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
 import type { Workspace } from '../workspace.ts';
@@ -53,5 +55,6 @@ export function metadataUpload({ vendor }: Workspace, content: MirrorContent, sc
 
 async function pack(manifest: JsonObject, files: ReadonlyMap<string, Uint8Array>): Promise<Packed> {
   const all = new Map(files).set('package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`));
-  return { manifest, tarball: (await packTarball(all)).bytes };
+  // Nothing compares these bytes later, so the faster compression of Node.js will do, and it runs beside other mirrors.
+  return { manifest, tarball: await promisify(gzip)(archiveOf(all)) };
 }
