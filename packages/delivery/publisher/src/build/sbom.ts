@@ -44,7 +44,7 @@ export function cycloneDx(main: Contents, nested: readonly Contents[] = []): str
   return `${JSON.stringify({ ...body, serialNumber: `urn:uuid:${uuidOf(canonicalJson(body))}` }, null, 2)}\n`;
 }
 
-/** Reads an SBOM that {@link softwareBillOfMaterials} wrote. The caller has checked its digest, or has just built it. */
+/** Reads an SBOM that {@link softwareBillOfMaterials} wrote. The caller has checked its digest or built it. */
 export function contentsIn(sbom: Uint8Array): Contents {
   const { metadata, components } = JSON.parse(fromUtf8(sbom)) as {
     readonly metadata: { readonly component: Component };

@@ -124,6 +124,7 @@ it('shows a release with its channels, notes and recalls', async () => {
   expect((await runCli(vendor, ['release', 'show', '2', '--output', 'json'])).json()).toMatchObject({
     name: '2030.1',
     notes: 'Faster.',
+    publishedBy: expect.any(String),
     channels: expect.arrayContaining([
       { channel: 'beta', percent: null },
       { channel: 'stable', percent: 10 },

@@ -142,7 +142,9 @@ it('the workflow releases after a failed push, rolls out, recalls and renews', {
   // A recall waits for that lock instead of being dropped, and runs when the repeated job has ended.
   const reason = 'slow "$(touch pasted)" `exit 1`';
   const waiting = Promise.withResolvers<void>();
-  const onOutput = (text: string): void => void (text.includes('Waiting for run 1') && waiting.resolve());
+  const onOutput = (text: string): void => {
+    if (text.includes('Waiting for run 1')) waiting.resolve();
+  };
   const recall = succeed({ task: 'recall', subject: 'crdt@7.0.0', level: 'warn', reason }, { onOutput });
   await Promise.race([waiting.promise, recall]);
   await succeed(release, { id: '1' });

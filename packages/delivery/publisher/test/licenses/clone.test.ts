@@ -8,10 +8,9 @@ import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { licenseToken, listLicenses } from '../../src/index.ts';
 import { readKeys, writeKeys } from '../../src/keyring.ts';
 import { LEDGER_PATH } from '../../src/licenses/records.ts';
-import { DAY } from '../../src/tree/tuf-author.ts';
 import { readFacts, writeFacts } from '../../src/workspace.ts';
 import { runSigning } from '../run-cli.ts';
-import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
+import { vendorThat, type VendorBox } from '../test-vendor.ts';
 import { cloneOf } from './clones.ts';
 
 const ISSUE = ['license', 'issue', '--customer', 'Globex', '--tier', 'basic'];
