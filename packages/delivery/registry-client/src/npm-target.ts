@@ -195,7 +195,7 @@ async function packumentIfAny(connection: Connection, name: string): Promise<Jso
 }
 
 function entriesOf(value: JsonValue | undefined): readonly (readonly [string, JsonValue | undefined])[] {
-  return isObject(value) ? Object.entries(value as JsonObject) : [];
+  return isObject(value) ? Object.entries(value) : [];
 }
 
 function listingOf(name: string, packument: JsonObject): NpmListing {

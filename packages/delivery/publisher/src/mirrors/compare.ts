@@ -60,7 +60,7 @@ export function tagChanges(
   return new Map([...wanted].filter(isChange));
 }
 
-/** Returns the deprecation messages to set. An empty one ends the deprecation of a version that is no longer recalled. */
+/** Returns the deprecation messages to set. An empty one ends the deprecation after a recall is undone. */
 export function deprecationChanges({ recalls }: MirroredPackage, listing: NpmListing): ReadonlyMap<string, string> {
   const changes = [...listing.versions].flatMap(([version, { deprecated }]) => {
     const wanted = recalls.get(version) ?? (deprecated.startsWith(RECALL_PREFIX) ? '' : deprecated);

@@ -116,7 +116,7 @@ export function readTreeFile({ paths }: Workspace, path: string): Uint8Array {
   return bytes;
 }
 
-/** Returns each `name@version` in the releases that a mirror carries, and the files of those releases and successors. */
+/** Returns each `name@version` in the releases that a mirror carries, and the files of releases and successors. */
 async function readReleases(
   workspace: Workspace,
   state: CatalogState,

@@ -130,7 +130,7 @@ async function unlessRefused(job: Job, what: string, isNeeded: boolean, step: ()
   }
 }
 
-/** Refuses to send paid plugins to a registry that serves them without a credential, as a new Gitea organization does. */
+/** Refuses to send paid plugins to a registry that anybody can read, such as a new Gitea organization. */
 async function checkNotPublic({ workspace, mirror, refusals }: Job, name: string): Promise<void> {
   if (mirror.tier === 'core' || mirror.allowAnonymous) return;
   // Without the runtime, the registry's answer would prove nothing.
