@@ -174,7 +174,7 @@ test('a packument that decompresses without end is cut off', async () => {
     (_, response) => void response.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb),
   );
   await expect((await open(server)).tarball(WANTED)).rejects.toThrow(
-    failsWith('HS-1008', 'mechanism-raft is larger than 4194304 bytes'),
+    failsWith('HS-1008', 'mechanism-raft is larger than 33554432 bytes'),
   );
 });
 

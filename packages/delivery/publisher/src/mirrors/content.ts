@@ -78,11 +78,13 @@ export async function mirrorContent(workspace: Workspace, tier: Mirror['tier']):
   const state = readState(workspace.paths.tree, workspace.vendor);
   const tiers = tier === 'all' ? TIERS : tiersCoveredBy(tier);
   const { released, files } = await readReleases(workspace, state, heads, tiers);
-  const isMirrored = ({ stage, facts, entry: { name, version } }: PublishedArtifact): boolean => {
+  const isMirrored = (artifact: PublishedArtifact): boolean => {
+    const { stage } = artifact;
+    const { name, version } = artifact.entry;
     // The package for tests is published after its release, with the version of the runtime.
     const isReleased =
       released.has(`${name}@${version}`) ||
-      (facts.kind === 'library' && stage === 'stable' && released.has(`${RUNTIME}@${version}`));
+      (stage === 'stable' && released.has(`${RUNTIME}@${version}`) && artifact.facts.kind === 'library');
     if (isReleased) return !isQuarantined(state, name, version);
     return tier === 'all' && stage === 'stable' && !isYanked(state, name, version);
   };
