@@ -1,12 +1,16 @@
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { openStore, readVersion } from '@hypersync/object-store';
 import { moveTree } from '@hypersync/publisher';
 import { runProgram } from '@hypersync/registry';
 import { expect, it } from 'vitest';
 import { startSeaweed } from '../../../packages/delivery/object-store/test/servers.ts';
+import { cloneOf } from '../../../packages/delivery/publisher/test/licenses/clones.ts';
+import { deprecate } from '../../../packages/delivery/publisher/test/published-vendor.ts';
 import { runToCompletion } from '../../harness/process.ts';
 import { PLATFORM, publishInstaller, serve, setInstaller, sh, toyVendor, writeFile } from './toy-installer.ts';
 
-it('a bucket serves install.sh, and pruning removes only the installers that no kept version lists', async () => {
+it('a bucket serves install.sh, keeps only the last installer, and needs none in a clone', async () => {
   await using service = await startSeaweed();
   const [{ env }, location] = [service, service.newLocation()];
   const vendor = await toyVendor(env);
@@ -23,8 +27,13 @@ it('a bucket serves install.sh, and pruning removes only the installers that no 
     await publishInstaller(vendor);
   }
 
-  const { files } = await registry('prune', '--keep', '2');
-  expect(files.filter((path) => path.endsWith(PLATFORM))).toHaveLength(1);
+  const isInstaller = (path: string): boolean => path.endsWith(PLATFORM);
+  const { files } = await readVersion(await openStore({ location, env }));
+  expect([...files.keys()].filter(isInstaller)).toHaveLength(1);
+  const clone = cloneOf(vendor);
+  expect(readdirSync(join(clone.workspace.paths.tree, 'tuf/targets')).filter(isInstaller)).toEqual([]);
+  expect(await deprecate(clone, 'slow')).toMatchObject({ written: true });
+  expect((await registry('prune', '--keep', '2')).files.filter(isInstaller)).toEqual([]);
   expect(await registry('verify')).toMatchObject({ ok: true });
   const url = await serve(vendor, { store: { location, env } });
   expect((await fetch(`${url}/hyper-install-${PLATFORM}`, { redirect: 'manual' })).status).toBe(307);

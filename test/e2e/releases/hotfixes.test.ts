@@ -157,7 +157,7 @@ test('--from corrects a release that only pinned hosts have, and a published ver
   expect(await world.errorOf('publish', '--from', '1')).toContain('HS-1002');
   expect(await world.errorOf('publish', 'raft@1.0.1', '--from', '9')).toContain('HS-1790');
   expect((await runCli(world.vendor, ['release', 'list'])).stdout).toMatch(
-    /4 +old.1 .* against release 1: raft 1.0.0 -> 1.0.1\n/,
+    /4 +old.1 .* against release 1: raft 1.0.0 -> 1.0.1; by .+\n/,
   );
   expect((await runCli(world.vendor, ['status'])).stdout).toContain('Channel lts: release 4 (old.1)');
 });

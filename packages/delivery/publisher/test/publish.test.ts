@@ -262,9 +262,10 @@ describe('yank', () => {
       };
       expect(Object.keys(versions)).toEqual(level === 'warn' ? ['1.0.0', '1.1.0'] : ['1.0.0']);
       if (level === 'warn') expect(versions['1.1.0']?.deprecated).toBe('loses messages');
+      // The registry applies the recall to the views, so that the recall need not rewrite them.
       expect((json('views/core.json') as { packages: object }).packages).toHaveProperty(
         ['@hypersync/mechanism-gossip'],
-        ['1.0.0'],
+        ['1.0.0', '1.1.0'],
       );
     },
   );

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8 } from '@hypersync/base';
-import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
+import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { requireRelease, releasesOf } from '../releases/history.ts';
 import { artifactsIn, recentVersions, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
@@ -65,7 +65,7 @@ export async function withEvidence<T extends Change>(
   const signing = { workspace, keyring, policy: policyIn(signed), sigstore, isFirstMlDsaKey };
   const evidence = { signed, trustedRoot: sigstore === null ? null : fromUtf8(sigstore.trustedRoot) };
   const isSettled = change.isRoutine === true && isDeepStrictEqual(evidence, state.evidence);
-  const versions = artifactsIn(state).filter(isSettled ? needsCheck(workspace, state, sigstore !== null) : () => true);
+  const versions = isSettled ? versionsToCheck(workspace, state, sigstore !== null) : artifactsIn(state);
   const bundles = await signAdditionalBundles(state, versions, artifacts, signing);
   // Mirrors keep a version of the metadata package forever, and only a new timestamp gives it a new version.
   const isResigned = bundles.length > 0 && artifacts.length === 0;
@@ -82,25 +82,22 @@ export async function withEvidence<T extends Change>(
  * Selects the versions that a channel offers, and the new or recent ones that lack a bundle. Verifying every published
  * version would make each publication slower than the previous one.
  */
-function needsCheck(
+function versionsToCheck(
   { paths }: Workspace,
   state: CatalogState,
   isWitnessed: boolean,
-): (artifact: PublishedArtifact) => boolean {
+): readonly PublishedArtifact[] {
   const offered = Object.values(state.channels ?? {})
     .flatMap(releasesOf)
     .map((number) => requireRelease(state, number));
   const kinds = BUNDLE_KINDS.filter((kind) => kind !== 'witnessed' || isWitnessed);
-  const recent = new Set(Object.keys(state.packages).flatMap((name) => recentVersions(state, name)));
-  return (artifact) => {
-    const { name, version } = artifact.entry;
-    const lacks = (kind: BundleKind): boolean =>
-      !existsSync(join(paths.tree, packagePath(name, version, bundleExtension(kind))));
-    return (
-      offered.some(({ packages }) => packages[name]?.[0] === version) ||
-      ((recent.has(artifact) || deferredSummary(artifact) === undefined) && kinds.some(lacks))
-    );
-  };
+  return Object.entries(state.packages).flatMap(([name, versions]) => {
+    const lacksBundle = ({ entry }: PublishedArtifact): boolean =>
+      kinds.some((kind) => !existsSync(join(paths.tree, packagePath(name, entry.version, bundleExtension(kind)))));
+    const fresh = Object.values(versions).filter((artifact) => deferredSummary(artifact) === undefined);
+    const lacking = [...recentVersions(state, name), ...fresh].filter(lacksBundle);
+    return [...new Set([...offered.flatMap(({ packages }) => versions[packages[name]?.[0] ?? ''] ?? []), ...lacking])];
+  });
 }
 
 /**

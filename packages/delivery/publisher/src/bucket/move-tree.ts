@@ -1,5 +1,8 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { downloadParts, downloadPath } from '@hypersync/manifest';
 import { openStore, storeSettings, storeTree } from '@hypersync/object-store';
+import { readState } from '../tree/catalog-state.ts';
+import { listedDownloads } from '../tree/superseded-files.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { forgetUpload, readUpload, recoverTree } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
@@ -49,6 +52,13 @@ export async function moveTree(workspace: Workspace, request: MoveRequest): Prom
     const stored = await storeTree(store, sources, { replace });
     writeBucketLocation(directory, { location, endpoint, region });
     forgetUpload(paths.tree);
+    const lacking = listedDownloads(readState(paths.tree, workspace.vendor)).find(
+      (download) => !stored.has(downloadPath(download)) && !stored.has(downloadParts(download.platform)[0]),
+    );
+    if (lacking !== undefined) {
+      const detail = `this clone has no installer for ${lacking.platform}, so install.sh fails until you run: hyper-publish installer publish`;
+      workspace.onProgress({ step: 'warning:', detail });
+    }
     const bytes = stored.values().reduce((sum, { size }) => sum + size, 0);
     return { location, endpoint, region, files: stored.size, bytes };
   } finally {

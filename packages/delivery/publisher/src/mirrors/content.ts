@@ -19,7 +19,7 @@ import {
 import type { TargetFile } from '@tufjs/models';
 import { bundlesIn } from '../additional-evidence/bundle-files.ts';
 import { readBounded } from '../durable-files.ts';
-import { accessOf } from '../releases/access.ts';
+import { packageTiers } from '../releases/access.ts';
 import { readListed } from '../releases/draft.ts';
 import { requireRelease } from '../releases/history.ts';
 import {
@@ -88,7 +88,7 @@ export async function mirrorContent(workspace: Workspace, tier: Mirror['tier']):
     if (isReleased) return !isQuarantined(state, name, version);
     return tier === 'all' && stage === 'stable' && !isYanked(state, name, version);
   };
-  const access = accessOf(state).packages;
+  const access = packageTiers(state);
   const [packages, withheld]: [MirroredPackage[], string[]] = [[], []];
   for (const name of Object.keys(state.packages).sort()) {
     const versions = Object.values(state.packages[name] ?? {})

@@ -5,7 +5,7 @@ import { mistypedChannels } from '../releases/channel-names.ts';
 import { readManifests, type Draft } from '../releases/draft.ts';
 import { findChannel, channelStatus, requireRelease, stableRelease } from '../releases/history.ts';
 import { channelWarnings } from '../releases/release-lines/channel-warnings.ts';
-import { artifactsIn, isYanked, type CatalogState } from '../tree/catalog-state.ts';
+import { changedArtifacts, isYanked, type CatalogState } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
 import { manifestDifferences, otherChanges } from './differences.ts';
 import type { ChannelOutlook, PublicationPlan, TierOutlook } from './publication-plan.ts';
@@ -27,9 +27,9 @@ export function planPublication(before: Draft, after: Draft, catalog: Catalog | 
     return [{ tier: id, title: content.tier.title, status: 'unclaimed', missing: content.missing, packages: [] }];
   });
   const names = new Set([before, after].flatMap(({ state }) => Object.keys(state.channels ?? {})));
-  const added = artifactsIn(after.state)
-    .filter(({ entry }) => before.state.packages[entry.name]?.[entry.version] === undefined)
-    .map(({ entry }) => `${entry.name}@${entry.version}`);
+  const added = changedArtifacts(before.state, after.state)
+    .filter(({ old }) => old === undefined)
+    .map(({ artifact: { entry } }) => `${entry.name}@${entry.version}`);
   const warnings = [
     ...channelWarnings(before, after),
     ...(after.warnings ?? []),

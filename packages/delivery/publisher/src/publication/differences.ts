@@ -12,7 +12,7 @@ import { accessOf, packageTiers } from '../releases/access.ts';
 import { releasesOf, requireRelease } from '../releases/history.ts';
 import { isReleased, versionIn } from '../releases/release-lines/ancestry.ts';
 import type { ReleaseRecord } from '../releases/records.ts';
-import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import { changedArtifacts, type CatalogState } from '../tree/catalog-state.ts';
 import { shortName } from './package-names.ts';
 
 /** Lists the packages that leave a tier, and its limits and settings that change. */
@@ -128,9 +128,7 @@ function stepChanges(before: CatalogState, after: CatalogState): readonly string
 function versionChanges(before: CatalogState, after: CatalogState): readonly string[] {
   const lines: string[] = [];
   let resigned = 0;
-  for (const artifact of artifactsIn(after)) {
-    const old = before.packages[artifact.entry.name]?.[artifact.entry.version];
-    if (old === artifact) continue;
+  for (const { artifact, old } of changedArtifacts(before, after)) {
     const { entry, stage, channels, facts } = artifact;
     const id = `${entry.name}@${entry.version}`;
     if (old === undefined && stage === 'candidate' && channels === undefined)

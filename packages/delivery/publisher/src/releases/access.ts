@@ -31,11 +31,13 @@ export function accessOf(state: CatalogState): Access {
         released.set(version, tier);
     }
     const artifacts = state.packages[name] ?? {};
-    // The order is the stored one, so that the derived files stay the same after the state is saved.
-    for (const version of Object.keys(artifacts).sort()) {
-      const tier = released.get(version) ?? higher(ofPackage, lowestTier(artifacts[version]!));
-      if (tier !== ofPackage) (versions[name] ??= {})[version] = tier;
-    }
+    const tierOf = (version: string): TierId =>
+      released.get(version) ?? higher(ofPackage, lowestTier(artifacts[version]!));
+    // The order is fixed, so that the derived files stay the same after the state is saved.
+    const exceptions = Object.keys(artifacts)
+      .filter((version) => tierOf(version) !== ofPackage)
+      .sort();
+    if (exceptions.length > 0) versions[name] = Object.fromEntries(exceptions.map((one) => [one, tierOf(one)]));
   }
   return { packages, versions };
 }

@@ -2,6 +2,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
 import {
+  artifactOf,
   compareVersions,
   isInChannel,
   withArtifact,
@@ -56,12 +57,15 @@ export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord)
   const line = ancestryOf(state, record.number);
   let marked = next.state;
   for (const id of new Set([...Object.keys(old.packages), ...Object.keys(record.packages)])) {
-    for (const artifact of Object.values(state.packages[id] ?? {})) {
-      // A release lacks a package because the catalog has dropped it from its release line, or because the package is
-      // newer.
-      const isDropped = record.packages[id] === undefined && line.some(({ packages }) => id in packages);
-      const inChannel = isDropped ? artifact : withMembership(state, artifact, name, record);
-      const changed = name === STABLE ? withStablePlacement(inChannel, lineup, isDropped) : inChannel;
+    const [released] = record.packages[id] ?? [];
+    // A release lacks a package because the catalog has dropped it from its release line, or because the package is
+    // newer.
+    const isDropped = released === undefined && line.some(({ packages }) => id in packages);
+    const versions = Object.keys(state.packages[id] ?? {});
+    for (const version of versions.filter((one) => compareVersions(one, released ?? one) >= 0)) {
+      const artifact = artifactOf(state, id, version);
+      const member = isDropped ? artifact : withMembership(state, artifact, name, record);
+      const changed = name === STABLE ? withStablePlacement(member, lineup, isDropped) : member;
       if (changed !== artifact) marked = withArtifact(marked, changed);
     }
   }

@@ -1,5 +1,5 @@
 import { STABLE } from '@hypersync/manifest';
-import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import { changedArtifacts, type CatalogState } from '../tree/catalog-state.ts';
 import { withChannel, withCopy, withCurrentSignatures, type Draft } from './draft.ts';
 import { findChannel, stableRelease } from './history.ts';
 
@@ -9,11 +9,9 @@ import { findChannel, stableRelease } from './history.ts';
  * release.
  */
 export function withReplacedSignatures(start: Draft, before: CatalogState): Draft {
-  const replaced = artifactsIn(start.state).filter((artifact) => {
-    const { entry } = artifact;
-    const old = before.packages[entry.name]?.[entry.version];
-    return old !== undefined && old !== artifact && old.entry.bundle.sha512 !== entry.bundle.sha512;
-  });
+  const replaced = changedArtifacts(before, start.state)
+    .filter(({ artifact, old }) => old !== undefined && old.entry.bundle.sha512 !== artifact.entry.bundle.sha512)
+    .map(({ artifact }) => artifact);
   if (replaced.length === 0) return start;
   const ids = new Set(replaced.map(({ entry }) => `${entry.name}@${entry.version}`));
   const draft = (start.state.releases ?? [])

@@ -97,9 +97,19 @@ export function recentVersions({ packages }: CatalogState, name: string): readon
 
 /** Lists every published version. */
 export function artifactsIn(state: CatalogState): readonly PublishedArtifact[] {
-  const packages = Object.values(state.packages).map((versions) => Object.values(versions));
-  // With a long history, `flatMap` takes many times as long.
-  return ([] as PublishedArtifact[]).concat(...packages);
+  return Object.values(state.packages).flatMap((versions) => Object.values(versions));
+}
+
+/** Lists the versions that a change has added or replaced, each with its earlier record. */
+export function changedArtifacts(
+  before: CatalogState,
+  after: CatalogState,
+): readonly { readonly artifact: PublishedArtifact; readonly old: PublishedArtifact | undefined }[] {
+  return Object.entries(after.packages).flatMap(([name, versions]) => {
+    const earlier = before.packages[name] ?? {};
+    const changed = earlier === versions ? [] : Object.keys(versions).filter((one) => versions[one] !== earlier[one]);
+    return changed.map((version) => ({ artifact: versions[version]!, old: earlier[version] }));
+  });
 }
 
 /** The versions that have been compared. A command compares each version of a long history many times. */
@@ -107,6 +117,7 @@ const PARSED = new Map<string, ReturnType<typeof split>>();
 
 /** Compares versions by semver 2.0 precedence, without build metadata. The result is negative if `a` is lower. */
 export function compareVersions(a: string, b: string): number {
+  if (a === b) return 0;
   const left = PARSED.getOrInsertComputed(a, split);
   const right = PARSED.getOrInsertComputed(b, split);
   for (let i = 0; i < 3; i++) {

@@ -56,7 +56,7 @@ export function npmMetadataFiles(
   const packuments = (onlyPackument === undefined ? names : [onlyPackument]).flatMap((name) =>
     packumentFiles(state, name, vendor, tarballOf),
   );
-  const visible = new Map(names.map((name) => [name, visibleVersions(state, name)]));
+  const visible = new Map(names.map((name) => [name, promotedVersions(state, name)]));
   const views = TIERS.map((id) => {
     const packages = Object.fromEntries(
       [...firstTiers]
@@ -90,12 +90,11 @@ function recallsOf({ yanked }: CatalogState, name: string): ReadonlyMap<string, 
   return new Map(yanked.filter((recall) => recall.package === name).map((recall) => [recall.version, recall]));
 }
 
-/** Lists a package's stable versions that are not recalled, in ascending order. */
-function visibleVersions(state: CatalogState, name: string): readonly string[] {
-  const recalls = recallsOf(state, name);
-  return Object.entries(state.packages[name] ?? {})
-    .filter(([version, { stage }]) => stage === 'stable' && !recalls.has(version))
-    .map(([version]) => version)
+/** Lists a package's stable versions in ascending order. The registry applies recalls, so they change no view. */
+function promotedVersions({ packages }: CatalogState, name: string): readonly string[] {
+  const versions = packages[name] ?? {};
+  return Object.keys(versions)
+    .filter((version) => versions[version]?.stage === 'stable')
     .sort(compareVersions);
 }
 
@@ -113,13 +112,13 @@ interface Page {
  */
 function pagesOf(state: CatalogState, name: string, vendor: VendorFacts, tarballOf: TarballOf): readonly Page[] {
   const recalls = recallsOf(state, name);
-  const all = inOrderOfPublication(Object.values(state.packages[name] ?? {}));
+  const all = inOrderOfPublication(state.packages[name]);
   const earlier = Math.max(0, Math.floor(all.length / VERSIONS_PER_PAGE) - 1);
   return Array.from({ length: earlier + 1 }, (_, page) => {
     const artifacts = all.slice(page * VERSIONS_PER_PAGE, page < earlier ? (page + 1) * VERSIONS_PER_PAGE : undefined);
     const inputs = artifacts.map((artifact) => {
-      const { level, reason } = recalls.get(artifact.entry.version) ?? {};
-      return [versionDigest(artifact), level, reason];
+      const recall = recalls.size === 0 ? undefined : recalls.get(artifact.entry.version);
+      return recall === undefined ? versionDigest(artifact) : [versionDigest(artifact), recall.level, recall.reason];
     });
     const content: Page['content'] = () => {
       const listed = artifacts
@@ -152,14 +151,12 @@ function packumentFiles(state: CatalogState, name: string, workspace: Workspace,
   const [latest, candidate] = [selectedVersion(state, name), highest(({ stage }) => stage === 'candidate')];
   if (latest !== null && isShown(latest)) tags['latest'] = latest.entry.version;
   if (candidate !== null) tags['candidate'] = candidate.entry.version;
-  const moments = Object.values(state.packages[name] ?? {})
-    .map(({ published }) => published)
-    .sort();
+  const all = inOrderOfPublication(state.packages[name]);
   const packument = {
     name,
     'dist-tags': tags,
     versions,
-    time: { created: moments[0], modified: moments.at(-1), ...time },
+    time: { created: all[0]?.published, modified: all.at(-1)?.published, ...time },
     license: highest(() => true)?.manifest['license'] ?? 'Apache-2.0',
     ...(earlier.length > 0 && { [EARLIER_PAGES_FIELD]: earlier.map(({ inputs }) => inputs) }),
   };

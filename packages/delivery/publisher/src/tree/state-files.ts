@@ -27,6 +27,7 @@ export const STATE_PATH = '.publish/catalog.json';
 /** The version of the head. Publishers that know only the single file refuse any version but 1. */
 const LAYOUT = 2;
 const RELEASES_PER_FILE = 50;
+const INDEX_END = '\n}\n';
 const MAX_LINE = 240;
 
 const PATHS = {
@@ -96,8 +97,8 @@ function withParts(head: CatalogState, parts: Parts, files: StateReader): Catalo
     releases.push(...page);
   }
   const packages = Object.entries(head.packages).map(([name, newest]) => {
-    const all = [...earlierVersions(name, parts.versions[name] ?? 0, files), ...Object.entries(newest)];
-    return [name, Object.fromEntries(all.sort(([a], [b]) => Number(a > b) - Number(a < b)))] as const;
+    const earlier = earlierVersions(name, parts.versions[name] ?? 0, files);
+    return [name, Object.fromEntries(earlier.concat(Object.entries(newest)))] as const;
   });
   const targets = parts.targets.map((name) => [name, files.text(PATHS.target(name))] as const);
   return {
@@ -108,14 +109,17 @@ function withParts(head: CatalogState, parts: Parts, files: StateReader): Catalo
   };
 }
 
-function earlierVersions(name: string, wanted: number, files: StateReader): (readonly [string, PublishedArtifact])[] {
+type Index = readonly (readonly [version: string, artifact: PublishedArtifact])[];
+
+function earlierVersions(name: string, wanted: number, files: StateReader): Index {
   if (wanted === 0) return [];
-  const versions = files.reusing(PATHS.index(name), () => readIndex(name, files));
+  const versions = files.reusing<Index>(PATHS.index(name), (known) => readIndex(name, files, known));
   if (versions.length < wanted) throw files.damaged(PATHS.index(name), 'it lacks versions');
   return versions;
 }
 
-function readIndex(name: string, files: StateReader): (readonly [string, PublishedArtifact])[] {
+/** Reads a package's index. If lines were only added since it was last read, it parses only those. */
+function readIndex(name: string, files: StateReader, known: Part<Index> | undefined): Index {
   const load = (version: string, summary: VersionSummary): PublishedArtifact => {
     const path = PATHS.version(name, version);
     const artifact = files.json(path, isArtifact);
@@ -123,15 +127,28 @@ function readIndex(name: string, files: StateReader): (readonly [string, Publish
     if (isListed && isDeepStrictEqual(summarize(artifact, files.text(path)), summary)) return artifact;
     throw files.damaged(path, `it does not match ${PATHS.index(name)}`);
   };
-  return Object.entries(files.json(PATHS.index(name), valuesOf(isVersionSummary))).map(([version, summary]) => {
-    // Only a version that the tree has can be left out when the state is written.
-    const isInTree = files.overlay.size === 0 || !files.overlay.has(PATHS.version(name, version));
-    return [version, isInTree ? deferredVersion(name, version, summary, load) : load(version, summary)] as const;
-  });
+  const text = files.text(PATHS.index(name));
+  const start = `${known?.text.slice(0, -INDEX_END.length)},`;
+  const isContinued = known !== undefined && text.startsWith(start);
+  const lines = isContinued ? `{${text.slice(start.length)}` : text;
+  const added = Object.entries(files.json(PATHS.index(name), valuesOf(isVersionSummary), lines)).map(
+    ([version, summary]) => {
+      // Only a version that the tree has can be left out when the state is written.
+      const isInTree = files.overlay.size === 0 || !files.overlay.has(PATHS.version(name, version));
+      return [version, isInTree ? deferredVersion(name, version, summary, load) : load(version, summary)] as const;
+    },
+  );
+  return isContinued ? known.value.concat(added) : added;
+}
+
+/** The text of a file, and what it was read as. */
+interface Part<T> {
+  readonly text: string;
+  readonly value: T;
 }
 
 /** What the parts of the last tree were read as. A command reads the state several times, and most parts stay. */
-let recent = { tree: '', parts: new Map<string, { readonly text: string; readonly value: unknown }>() };
+let recent = { tree: '', parts: new Map<string, Part<unknown>>() };
 
 class StateReader {
   readonly #tree: string;
@@ -158,10 +175,10 @@ class StateReader {
     throw new HyperSyncError(codes.treeInconsistent, `${join(this.#tree, path)} is missing.`, { hint: RESTORE });
   }
 
-  json<T>(path: string, shape: Shape<T>): T {
+  json<T>(path: string, shape: Shape<T>, text: string = this.text(path)): T {
     let value: unknown;
     try {
-      value = JSON.parse(this.text(path));
+      value = JSON.parse(text);
     } catch (thrown) {
       throw thrown instanceof SyntaxError ? this.damaged(path, 'it is not JSON') : thrown;
     }
@@ -169,13 +186,13 @@ class StateReader {
     throw this.damaged(path, 'a field is missing or malformed');
   }
 
-  /** Returns what `read` has returned for the same text before, or else calls it. */
-  reusing<T>(path: string, read: () => T): T {
+  /** Returns what `read` has returned for the same text before, or else calls it with the last result. */
+  reusing<T>(path: string, read: (known?: Part<T>) => T): T {
     if (this.overlay.size > 0) return read();
     if (recent.tree !== this.#tree) recent = { tree: this.#tree, parts: new Map() };
-    const [text, known] = [this.text(path), recent.parts.get(path)];
-    if (known?.text === text) return known.value as T;
-    const value = read();
+    const [text, known] = [this.text(path), recent.parts.get(path) as Part<T> | undefined];
+    if (known?.text === text) return known.value;
+    const value = read(known);
     recent.parts.set(path, { text, value });
     return value;
   }
@@ -210,8 +227,8 @@ function serialize(state: CatalogState): Record<'versions' | 'others', readonly 
   const newest: Record<string, Record<string, PublishedArtifact>> = {};
   const counts: Record<string, number> = {};
   for (const name of Object.keys(packages).sort()) {
-    const earlier = inOrderOfPublication(Object.values(packages[name] ?? {}));
-    const last = earlier.pop();
+    const all = inOrderOfPublication(packages[name]);
+    const [earlier, last] = [all.slice(0, -1), all.at(-1)];
     newest[name] = last === undefined ? {} : { [last.entry.version]: last };
     if (earlier.length === 0) continue;
     counts[name] = earlier.length;
@@ -225,7 +242,7 @@ function serialize(state: CatalogState): Record<'versions' | 'others', readonly 
       }
       return `  ${JSON.stringify(version)}: ${JSON.stringify(summary)}`;
     });
-    others.push(file(PATHS.index(name), `{\n${lines.join(',\n')}\n}\n`));
+    others.push(file(PATHS.index(name), `{\n${lines.join(',\n')}${INDEX_END}`));
   }
   for (let first = 0; first < releases.length; first += RELEASES_PER_FILE) {
     const [path, page] = [PATHS.releases(first), releases.slice(first, first + RELEASES_PER_FILE)];
@@ -241,14 +258,20 @@ function serialize(state: CatalogState): Record<'versions' | 'others', readonly 
   return { versions, others };
 }
 
-/** Sorts versions so that a publication adds to the end. */
-export function inOrderOfPublication(artifacts: readonly PublishedArtifact[]): PublishedArtifact[] {
-  const keyOf = ({ published, entry: { version } }: PublishedArtifact): string =>
-    `${published} ${version.padStart(16, ' ')}`;
-  return artifacts
-    .map((artifact) => ({ artifact, key: keyOf(artifact) }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .map(({ artifact }) => artifact);
+const ORDERS = new WeakMap<object, readonly PublishedArtifact[]>();
+
+/** Lists a package's versions so that a publication adds to the end. */
+export function inOrderOfPublication(versions: CatalogState['packages'][string] = {}): readonly PublishedArtifact[] {
+  const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);
+  return ORDERS.getOrInsertComputed(versions, () =>
+    Object.keys(versions)
+      .map((version) => ({ version, published: versions[version]!.published }))
+      .sort(
+        (a, b) =>
+          compare(a.published, b.published) || a.version.length - b.version.length || compare(a.version, b.version),
+      )
+      .map(({ version }) => versions[version]!),
+  );
 }
 
 /** Returns a digest of everything that the state records about a version, without reading the version's file. */

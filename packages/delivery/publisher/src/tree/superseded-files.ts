@@ -10,6 +10,7 @@ import {
   parseInstallScript,
   RELEASE_PATHS,
   TIERS,
+  type InstallerDownload,
 } from '@hypersync/manifest';
 import { ceremoniesFolder } from '../ceremony/reservations.ts';
 import { readBounded } from '../durable-files.ts';
@@ -31,11 +32,15 @@ export function isWholeDownload(path: string): boolean {
   return DOWNLOAD.test(path);
 }
 
-/** Lists the files of the single-file installers that the registry no longer serves after a change. */
-export function supersededInstallers(tree: string, { targets }: CatalogState, written: readonly TreeFile[]): string[] {
+/** Lists the single-file installers that `install.sh` chooses from. */
+export function listedDownloads({ targets }: CatalogState): readonly InstallerDownload[] {
   const script = targets?.[INSTALL_SCRIPT_TARGET];
-  const downloads = script === undefined ? [] : parseInstallScript(toUtf8(script)).downloads;
-  const kept = downloads.flatMap((download) => {
+  return script === undefined ? [] : parseInstallScript(toUtf8(script)).downloads;
+}
+
+/** Lists the files of the single-file installers that the registry no longer serves after a change. */
+export function supersededInstallers(tree: string, state: CatalogState, written: readonly TreeFile[]): string[] {
+  const kept = listedDownloads(state).flatMap((download) => {
     const [whole, parts] = [downloadPath(download), downloadParts(download.platform)];
     // The registry prefers the parts, so they must go when a whole file replaces them.
     return written.some(({ path }) => path === whole) ? [whole] : [whole, ...parts];
