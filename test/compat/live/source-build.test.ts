@@ -12,18 +12,20 @@ import { NEWEST } from '../releases.ts';
 /** Describes a file by what the publisher's version must not change. Its bundler shapes the code. */
 function describeFile(file: string): unknown {
   if (file.endsWith('.mjs')) return 'code';
+  // The released publisher missed the licenses of some components.
+  if (basename(file) === 'sbom.cdx.json') return JSON.parse(readFileSync(file, 'utf8')).dependencies;
   if (basename(file) !== 'package.json') return sha256Hex(readFileSync(file));
   // The released publisher gave the client's packages a lower `engines` than the rest.
   return { ...JSON.parse(readFileSync(file, 'utf8')), engines: null };
 }
 
-/** Describes each file in the builds but the chunks and the types, whose names depend on the publisher. */
+/** Describes each file in the builds but the chunks, the types and the notices, which depend on the publisher. */
 function filesOf({ workspace }: Deployment): Record<string, unknown> {
   const files: Record<string, unknown> = {};
   for (const tarball of globSync(join(workspace, 'builds/*.tgz'))) {
     using scratch = new Scratch();
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1'], { cwd: scratch.path });
-    for (const path of globSync('**', { cwd: scratch.path, exclude: ['chunk-*'] })) {
+    for (const path of globSync('**', { cwd: scratch.path, exclude: ['chunk-*', 'THIRD-PARTY-NOTICES'] })) {
       const file = join(scratch.path, path);
       if (statSync(file).isFile() && !path.endsWith('.d.ts')) files[join(basename(tarball), path)] = describeFile(file);
     }
