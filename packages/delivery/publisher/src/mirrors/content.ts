@@ -8,6 +8,7 @@ import {
   releaseLinesOfRole,
   listReleases,
   listSuccessorFiles,
+  MIRRORED_RELEASES,
   parseTierManifest,
   tierCovers,
   TIERS,
@@ -77,23 +78,11 @@ export async function mirrorContent(workspace: Workspace, tier: Mirror['tier']):
   requirePublished(heads);
   const state = readState(workspace.paths.tree, workspace.vendor);
   const tiers = tier === 'all' ? TIERS : tiersCoveredBy(tier);
-  const { released, files } = await readReleases(workspace, state, heads, tiers);
-  const isMirrored = (artifact: PublishedArtifact): boolean => {
-    const { stage } = artifact;
-    const { name, version } = artifact.entry;
-    // The package for tests is published after its release, with the version of the runtime.
-    const isReleased =
-      released.has(`${name}@${version}`) ||
-      (stage === 'stable' && released.has(`${RUNTIME}@${version}`) && artifact.facts.kind === 'library');
-    if (isReleased) return !isQuarantined(state, name, version);
-    return tier === 'all' && stage === 'stable' && !isYanked(state, name, version);
-  };
+  const { released, files } = await readReleases(workspace, heads, tiers);
   const access = packageTiers(state);
   const [packages, withheld]: [MirroredPackage[], string[]] = [[], []];
   for (const name of Object.keys(state.packages).sort()) {
-    const versions = Object.values(state.packages[name] ?? {})
-      .filter(isMirrored)
-      .sort((a, b) => compareVersions(a.entry.version, b.entry.version));
+    const versions = mirroredVersions(state, name, released, tier === 'all');
     const isAllowed = tier === 'all' || tierCovers(tier, access.get(name) ?? 'qm-imperium');
     if (isAllowed || versions.length > 0) packages.push(mirroredPackage(state, name, versions));
     else withheld.push(name);
@@ -121,7 +110,6 @@ export function readTreeFile({ paths }: Workspace, path: string): Uint8Array {
 /** Returns each `name@version` in the releases that a mirror carries, and the files of releases and successors. */
 async function readReleases(
   workspace: Workspace,
-  state: CatalogState,
   { snapshot, tiers: roles }: TufHeads,
   tiers: readonly TierId[],
 ): Promise<{ released: ReadonlySet<string>; files: ReadonlyMap<string, Uint8Array> }> {
@@ -150,12 +138,33 @@ async function readReleases(
       const [manifest, ...notes] = filesOfRelease(tier, entry);
       addPackagesOf(await carry(manifest), manifest.path);
       for (const file of notes) await carry(file);
-      // No manifest lists the client library and the SDK.
-      for (const [name, [version]] of Object.entries(requireRelease(state, entry.number).packages))
-        if (state.packages[name]?.[version]?.facts.kind === 'library') released.add(`${name}@${version}`);
     }
   }
   return { released, files };
+}
+
+/** Lists the versions of a package that a mirror gets, in ascending order. */
+function mirroredVersions(
+  state: CatalogState,
+  name: string,
+  released: ReadonlySet<string>,
+  getsEverything: boolean,
+): readonly PublishedArtifact[] {
+  const offered = Object.values(state.packages[name] ?? {})
+    .filter(({ entry }) => !isQuarantined(state, name, entry.version))
+    .sort((a, b) => compareVersions(a.entry.version, b.entry.version));
+  // No release lists a library, so a mirror gets its newest versions, and those that were built with its runtimes.
+  const isLibrary = offered.at(-1)?.facts.kind === 'library';
+  const served = isLibrary ? offered.filter(({ stage, channels }) => stage === 'stable' || channels !== undefined) : [];
+  const libraries = new Set([
+    ...served.slice(-MIRRORED_RELEASES),
+    ...served.filter(({ entry }) => released.has(`${RUNTIME}@${entry.version}`)),
+  ]);
+  return offered.filter((artifact) => {
+    const { version } = artifact.entry;
+    if (released.has(`${name}@${version}`) || libraries.has(artifact)) return true;
+    return getsEverything && artifact.stage === 'stable' && !isYanked(state, name, version);
+  });
 }
 
 function mirroredPackage(state: CatalogState, name: string, versions: readonly PublishedArtifact[]): MirroredPackage {

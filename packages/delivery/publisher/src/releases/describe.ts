@@ -119,7 +119,8 @@ export function formatDetails(details: ReleaseDetails): string {
 
 /**
  * Returns the CycloneDX SBOM of a release, or of one of its tiers. An installer belongs to no release, so the SBOM has
- * the one that is published now, and the Node.js of each of its platforms.
+ * the one that is published now, and the Node.js of each of its platforms. Neither does a library, so the SBOM has
+ * those with the runtime's version.
  * @throws HS-1790 if there is no such release or it lacks the tier, or HS-1710 if a package is missing or has changed.
  */
 export function releaseSbom(
@@ -137,7 +138,11 @@ export function releaseSbom(
       hint: `Run hyper-publish release show ${record.number} to see its tiers.`,
     });
   }
-  const packages = entriesIn(manifests).map((entry): Contents => {
+  const libraries = Object.values(state.packages).flatMap((versions) => {
+    const artifact = versions[manifests[0]?.runtime.version ?? ''];
+    return artifact?.facts.kind === 'library' ? [artifact.entry] : [];
+  });
+  const packages = [...entriesIn(manifests), ...libraries].map((entry): Contents => {
     const {
       name,
       version,

@@ -1,6 +1,9 @@
 // What a mirror gets, and what it must never get.
 import { openSuccessors, parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { expect, it } from 'vitest';
+import { packArtifact } from '../../src/build/artifact.ts';
+import { SBOM_FILE, softwareBillOfMaterials } from '../../src/build/sbom.ts';
+import { storeBuild } from '../../src/builds.ts';
 import { licenseToken } from '../../src/licenses.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { makeVendorBox } from '../test-vendor.ts';
@@ -34,6 +37,26 @@ it('publish --to-npm fills a registry once, and registers it', async () => {
   await vendor.build('1.1.0', ['gossip']);
   await runSigning(vendor, 'publish');
   expect(await (await asHost(vendor, registry)).install()).toContain('@hypersync/mechanism-gossip@1.1.0');
+});
+
+it('gets each version of a library, also without a new release, and moves latest after its recall', async () => {
+  const [vendor, registry] = [await testVendor(), await StandIn.start()];
+  await addMirror(vendor, 'core', registry);
+  for (const version of ['0.1.0', '0.1.1']) {
+    const subject = { name: '@hypersync/client', version };
+    const files = new Map([
+      ['package.json', Buffer.from(JSON.stringify(subject))],
+      [SBOM_FILE, Buffer.from(softwareBillOfMaterials(subject, []))],
+    ]);
+    const about = { kind: 'library', ...subject, mechanism: null, interface: '^1.0.0' } as const;
+    storeBuild(vendor.workspace, { ...(await packArtifact(about, files)), sources: [] });
+    expect(await runSigning(vendor, 'publish')).toMatchObject({ code: 0 });
+    expect(registry.packument('client')).toMatchObject({ 'dist-tags': { latest: version } });
+  }
+  await runSigning(vendor, 'recall', '@hypersync/client@0.1.1', '--level', 'warn', '--reason', 'Slow.');
+  const versions = { '0.1.1': { deprecated: 'Recalled: Slow.' } };
+  expect(registry.packument('client')).toMatchObject({ 'dist-tags': { latest: '0.1.0' }, versions });
+  expect((await runCli(vendor, ['release', 'sbom', '1'])).stdout).toContain('client@0.1.0');
 });
 
 it('carries the successor of a license as soon as it is renewed', async () => {
