@@ -9,7 +9,7 @@ test('a promotion needs consent to drop versions and limits, and its command bri
   await world.editTiers((mapping) => (mapping.tiers[0].maxNodes = 6));
   await world.release('raft', '1.0.1', '--name', 'fix');
   expect((await runCli(world.vendor, ['release', 'list'])).stdout).toContain(
-    'against release 1: raft 1.0.0 -> 1.0.1, maxNodes: 8 -> 6 (CORE)\n',
+    'against release 1: raft 1.0.0 -> 1.0.1, maxNodes: 8 -> 6 (CORE); by ',
   );
   expect((await runCli(world.vendor, ['release', 'diff', 'fix', 'next'])).stdout).toMatch(
     /CORE\n.*gossip 1.0.0 -> 2.0.0\n +maxNodes: 6 -> 8\n +Basic, PRO.*\n.*gossip.*\n.*raft +1.0.1 -> 1.0.0\n$/,

@@ -125,10 +125,11 @@ function isConflict(thrown: unknown): thrown is HyperSyncError {
 /** Completes an interrupted commit that reached the bucket and returns true, or discards one that did not. */
 async function catchUp(tree: string, store: ObjectStore, version: TreeVersion, onStep: OnStep): Promise<boolean> {
   const { files: stored, index } = version;
-  const digestOf = ({ path, read }: ReturnType<typeof workingFiles>[number]): string => {
+  const digestOf = (file: ReturnType<typeof workingFiles>[number]): string => {
+    const { path } = file;
     const ref = stored.get(path);
     const isSettled = ref !== undefined && ref.sequence < index.sequence - COMPARED_COMMITS && HISTORY.test(path);
-    return isSettled ? ref.sha512 : sha512Hex(read());
+    return isSettled ? ref.sha512 : sha512Hex(file.read());
   };
   const local: Digests = new Map(workingFiles(tree).map((file) => [file.path, digestOf(file)]));
   const different = firstDifference(local, stored);

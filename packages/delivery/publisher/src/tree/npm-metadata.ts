@@ -103,7 +103,7 @@ interface Page {
   readonly path: string;
   /** The digest of everything that the page is derived from. */
   readonly inputs: string;
-  content(): { readonly name: string; readonly versions: object; readonly time: object };
+  readonly content: () => { readonly name: string; readonly versions: object; readonly time: object };
 }
 
 /**
