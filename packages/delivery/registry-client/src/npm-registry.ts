@@ -57,7 +57,13 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
       const bytes = names.map((one) => carried.get(one)).find((found) => found !== undefined) ?? null;
       const tier = bytes === null ? TIER_MANIFEST.exec(path)?.[1] : undefined;
       if (tier !== undefined)
-        throw missing(`${METADATA_PACKAGE} on ${base.host} has no manifest for the tier ${tier}.`);
+        throw new HyperSyncError(
+          codes.registryNotFound,
+          `${METADATA_PACKAGE} on ${base.host} has no manifest for the tier ${tier}.`,
+          {
+            hint: `This mirror holds only lower tiers. Ask the vendor for the address of this tier. If the mirror is your own proxy, give it a license for the tier, and clear its cache.`,
+          },
+        );
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(
           codes.limitExceeded,

@@ -116,14 +116,19 @@ export class NpmTarget implements Disposable {
 
   /**
    * Waits until the registry lists the versions that it has accepted.
-   * @throws HS-1417 if it does not within a minute.
+   * @throws HS-1417 if it does not within a minute, or HS-1418 if it serves them from another origin.
    */
   async listWith(name: string, versions: readonly string[]): Promise<NpmListing> {
     const { wait, signal } = this.#connection.retry;
     for (let attempt = 0; ; attempt++) {
       const listing = await this.list(name);
       const absent = versions.find((version) => !listing.versions.has(version));
-      if (absent === undefined) return listing;
+      if (absent === undefined) {
+        // A registry behind a proxy may name another address for its tarballs, which hosts refuse.
+        for (const version of versions)
+          tarballUrl(listing.versions.get(version)?.dist ?? {}, `${name}@${version}`, this.#connection.base);
+        return listing;
+      }
       const pause = LISTING_PAUSES_MS[attempt];
       if (pause === undefined)
         throw new HyperSyncError(codes.unexpectedResponse, `${name}@${absent} was accepted, but is not listed.`);

@@ -1,9 +1,11 @@
 /** @file Saves a publication in the Git remote before it reaches a mirror. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, parse } from 'node:path';
 import { codes, HyperSyncError, redact } from '@hypersync/base';
 import { readBucketLocation } from '../bucket/location.ts';
+import { readState } from '../tree/catalog-state.ts';
+import { fileBase } from '../tree/npm-metadata.ts';
 import type { Workspace } from '../workspace.ts';
 import { isTracked } from './git.ts';
 
@@ -20,7 +22,7 @@ const GIT_TIMEOUT_MS = 600_000;
 export function pushPublication(workspace: Workspace): void {
   const { directory, onProgress } = workspace;
   if (readBucketLocation(directory) !== null || !isTracked(workspace) || git(workspace, 'remote') === '') return;
-  const paths = PUBLISHED_PATHS.filter((path) => existsSync(join(directory, path)));
+  const paths = [...PUBLISHED_PATHS.filter((path) => existsSync(join(directory, path))), ...publishedBuilds(workspace)];
   if (git(workspace, 'status', '--porcelain', '--untracked-files=normal', '--', ...paths) !== '') {
     git(workspace, 'add', '--all', '--', ...paths);
     git(workspace, 'commit', '--quiet', '--message', 'Save the publication for the mirrors', '--', ...paths);
@@ -28,6 +30,17 @@ export function pushPublication(workspace: Workspace): void {
   if (git(workspace, 'rev-list', '--max-count=1', 'HEAD', '--not', '--remotes', '--', ...paths) === '') return;
   onProgress({ step: 'push', detail: 'saving the workspace in Git before the mirrors get it' });
   git(workspace, 'push', '--quiet');
+}
+
+/** Lists the uncommitted files of the builds that are published. Another build must not slip into the next release. */
+function publishedBuilds(workspace: Workspace): readonly string[] {
+  const { packages } = readState(workspace.paths.tree, workspace.vendor);
+  const published = new Set(
+    Object.entries(packages).flatMap(([name, versions]) => Object.keys(versions).map((one) => fileBase(name, one))),
+  );
+  return git(workspace, 'ls-files', '-z', '--others', '--modified', '--exclude-standard', '--', 'builds')
+    .split('\0')
+    .filter((path) => published.has(parse(path).name));
 }
 
 function git({ directory: cwd, env }: Workspace, command: string, ...args: readonly string[]): string {

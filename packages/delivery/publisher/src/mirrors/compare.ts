@@ -2,10 +2,10 @@
 import { bytesEqual, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { tierCovers, tierName } from '@hypersync/manifest';
 import { METADATA_PACKAGE, nameInScope, type NpmListing, type NpmTarget } from '@hypersync/registry-client';
-import { fileIn } from '../build/tarball.ts';
 import { compareVersions, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { parseMetadataVersion, RECALL_PREFIX, type MirrorContent, type MirroredPackage } from './content.ts';
 import type { Mirror } from './registered.ts';
+import { filesIn } from './uploads.ts';
 
 /** What a mirror has. */
 export interface MirrorState {
@@ -17,6 +17,8 @@ export interface MirrorState {
 
 /** The tag of an upload that no channel has. A registry accepts no upload without a tag. */
 export const EARLIER_TAG = 'earlier';
+/** The path of the TUF timestamp in the metadata package. */
+export const TIMESTAMP = 'tuf/metadata/timestamp.json';
 
 /**
  * Reads a mirror, and checks that updating it would harm nobody.
@@ -145,8 +147,11 @@ async function checkSameHistory(
     if (isHyperSyncError(error) && [404, 410].some((status) => status === error.details['status'])) return null;
     throw error;
   });
-  const differs = (path: string): boolean =>
-    tarball !== null && !bytesEqual(fileIn(tarball, path), content.metadata.get(path) ?? new Uint8Array());
+  const theirs = tarball === null ? new Map<string, Uint8Array>() : filesIn(tarball);
+  const differs = (path: string): boolean => {
+    const [their, our] = [theirs.get(path), content.metadata.get(path)];
+    return their !== undefined && our !== undefined && !bytesEqual(their, our);
+  };
   if (differs('tuf/metadata/1.root.json')) {
     throw new HyperSyncError(
       codes.publishConflict,
@@ -156,12 +161,32 @@ async function checkSameHistory(
       },
     );
   }
+  // A copy that has gone its own way can have the later timestamp, and still lack a recall in another role.
+  const ours = new Map([...content.metadata.keys()].flatMap(roleVersionOf).sort(([, a], [, b]) => a - b));
+  const isUnknown = (path: string): boolean =>
+    roleVersionOf(path).some(([role, version]) => version > (ours.get(role) ?? 0) || differs(path));
   const { timestamp } = parseMetadataVersion(newest);
-  if (timestamp < content.timestamp || (timestamp === content.timestamp && !differs('tuf/metadata/timestamp.json')))
-    return;
-  throw new HyperSyncError(
+  if (
+    timestamp > content.timestamp ||
+    (timestamp === content.timestamp && differs(TIMESTAMP)) ||
+    theirs.keys().some(isUnknown)
+  )
+    throw outdatedCopy('This registry', 'Nothing was sent.');
+}
+
+/** Parses the path of a numbered TUF role. The list is empty for any other path. */
+function roleVersionOf(path: string): (readonly [role: string, version: number])[] {
+  const [, version, role] = /^tuf\/metadata\/(\d+)\.(.+)$/.exec(path) ?? [];
+  return role === undefined ? [] : [[role, Number(version)]];
+}
+
+/** Creates the error for a mirror that is ahead of the workspace. */
+export function outdatedCopy(subject: string, outcome: string): HyperSyncError {
+  return new HyperSyncError(
     codes.workspaceOutdated,
-    `This registry has a publication that this copy of the workspace lacks (timestamp ${timestamp}), so nothing was sent.`,
-    { hint: 'Pull the latest commit. If the workspace was restored from a backup, run hyper-publish recover.' },
+    `${subject} has a publication that this copy of the workspace lacks. ${outcome}`,
+    {
+      hint: `Push that publication from the copy that made it, and pull it here. If that is not possible, unpack the mirror's newest ${METADATA_PACKAGE} into DIR, and run hyper-publish recover --lost --seen DIR.`,
+    },
   );
 }

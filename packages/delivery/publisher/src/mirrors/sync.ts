@@ -8,13 +8,15 @@ import {
   secretOf,
   type NetworkLimits,
 } from '@hypersync/registry-client';
+import { signedVersion } from '../bucket/newer-tree.ts';
+import { fileIn } from '../build/tarball.ts';
 import { pushPublication } from '../clone/push.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
-import { readHeads } from '../tree/tuf-author.ts';
+import { readHeads, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { lagOf, readMirror } from './compare.ts';
-import { mirrorContent, type MirrorContent } from './content.ts';
+import { lagOf, outdatedCopy, readMirror, TIMESTAMP } from './compare.ts';
+import { mirrorContent, parseMetadataVersion, type MirrorContent } from './content.ts';
 import { readLogin, readMirrors, saveMirror, type Mirror, type MirrorLogin } from './registered.ts';
 import { updateMirror, type MirrorUpdate } from './update.ts';
 
@@ -101,6 +103,28 @@ export async function syncMirrors(
   );
   if (failures.length > 0) throw behind(failures);
   return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+}
+
+/**
+ * Keeps an outdated copy of the workspace from signing. Only a timestamp that the vendor has signed counts, and a mirror
+ * that cannot be read is passed over, so that no mirror can block a recall.
+ * @throws HS-1745 if a mirror has a later publication.
+ */
+export async function checkNotBehindMirrors(workspace: Workspace, { root, timestamp }: TufHeads): Promise<void> {
+  if (root === null) return;
+  const isLater = (version: number | null): boolean => (version ?? 0) > (timestamp?.version ?? 0);
+  const answers = await Promise.allSettled(
+    readMirrors(workspace).map(async (mirror) => {
+      using target = await connect(workspace, mirror, requireLogin(workspace, mirror), FOR_STATUS);
+      const listing = await target.list(nameInScope(METADATA_PACKAGE, target.scope));
+      const latest = listing.tags.get('latest') ?? '';
+      const tarball = isLater(parseMetadataVersion(latest).timestamp) ? await target.download(listing, latest) : null;
+      const signed = tarball && signedVersion(root.document, 'timestamp', fileIn(tarball, TIMESTAMP));
+      return isLater(signed) ? [mirror.name] : [];
+    }),
+  );
+  const [ahead] = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+  if (ahead !== undefined) throw outdatedCopy(`The mirror ${ahead}`, 'Nothing was changed.');
 }
 
 /** Asks each mirror what it has. It takes no lock, writes nothing, and reports a failure as the state `unknown`. */

@@ -30,8 +30,7 @@ export async function versionUpload(
   const { entry, manifest, facts, npmSignature } = artifact;
   const tarball = signedTarball(workspace, artifact);
   if (scope === null) return { manifest: { ...manifest, dist: { signatures: [npmSignature] } }, tarball };
-  const files = new Map<string, Uint8Array>();
-  for (const file of entriesSync(tarball)) files.set(file.path.slice('package/'.length), Buffer.from(file.bytes()));
+  const files = filesIn(tarball);
   if (facts.kind !== 'library') files.set(SIGNED_TARBALL, tarball);
   // The state keeps the manifest with sorted keys, and the order of the conditions in `exports` has a meaning.
   const { repository: _other, ...own } = JSON.parse(new TextDecoder().decode(files.get('package.json'))) as JsonObject;
@@ -40,6 +39,13 @@ export async function versionUpload(
     ([other, range]) => [other, `npm:${nameInScope(other, scope)}@${range as string}`] as const,
   );
   return pack({ ...own, name: nameInScope(entry.name, scope), dependencies: Object.fromEntries(aliases) }, files);
+}
+
+/** Unpacks a package in memory. */
+export function filesIn(tarball: Uint8Array): Map<string, Uint8Array> {
+  const files = new Map<string, Uint8Array>();
+  for (const file of entriesSync(tarball)) files.set(file.path.slice('package/'.length), Buffer.from(file.bytes()));
+  return files;
 }
 
 /** Returns the package that carries the TUF files and the signature bundles. */

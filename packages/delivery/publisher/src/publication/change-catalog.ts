@@ -17,6 +17,7 @@ import { readBounded } from '../durable-files.ts';
 import { roleExpiries, type RoleExpiry } from '../expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, stageKeys, type Keyring, type KeyRole } from '../keyring.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
+import { readMirrors } from '../mirrors/registered.ts';
 import { ownCheckout } from '../own-checkout.ts';
 import { checkKeysMatchTree, checkLostVersions } from '../recovery/continuity.ts';
 import { withPublishedRelease } from '../releases/adopt.ts';
@@ -155,7 +156,7 @@ export async function changeCatalog(
     const context = { heads, draft, keyring, now, dryRun };
     const asked = await change(draft.state, context);
     checkContinuity(workspace, asked, context);
-    if (!dryRun && asked.signed === undefined) await checkNotBehindRegistry(workspace, heads);
+    if (!dryRun && asked.signed === undefined) await checkNotBehind(workspace, heads);
     const changed = asked.keepsEvidence === true ? asked : await withEvidence(workspace, passphrase, asked, context);
     const { state, artifacts } =
       changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : asked;
@@ -173,6 +174,13 @@ export async function changeCatalog(
   } finally {
     unlock();
   }
+}
+
+/** Throws HS-1745 if the registry or a mirror has a publication that this copy of the workspace lacks. */
+async function checkNotBehind(workspace: Workspace, heads: TufHeads): Promise<void> {
+  await checkNotBehindRegistry(workspace, heads);
+  if (readMirrors(workspace).length > 0)
+    await (await import('../mirrors/sync.ts')).checkNotBehindMirrors(workspace, heads);
 }
 
 /** Throws HS-1745 if the keys and the tree are from different times, or HS-1703 if a lost version would change. */

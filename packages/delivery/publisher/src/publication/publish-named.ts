@@ -90,10 +90,10 @@ function withUnreleased(state: CatalogState, { name, version }: PackageVersion, 
   const { channel = STABLE } = request;
   const artifact = artifactOf(state, name, version);
   if (artifact.stage === 'stable' || isReleased(state, name, version)) return state;
-  // No release contains a library, so promoting one would never make it stable.
-  const isLibrary = artifact.facts.kind === 'library' && (channel === STABLE || !isPreRelease(version));
-  const isForAll = request.from === undefined && findChannel(state, channel)?.rollout === null;
-  if (isLibrary || (isForAll && channel === STABLE)) return withArtifact(state, { ...artifact, stage: 'stable' });
+  // No release contains a library, so no rollout can hold one back.
+  const isForAll =
+    artifact.facts.kind === 'library' || (request.from === undefined && findChannel(state, channel)?.rollout === null);
+  if (isForAll && channel === STABLE) return withArtifact(state, { ...artifact, stage: 'stable' });
   return withArtifact(state, {
     ...artifact,
     channels: [...new Set([...(artifact.channels ?? []), ...(isForAll ? [channel] : [])])],

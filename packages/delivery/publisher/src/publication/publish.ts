@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { inChannel } from '../releases/advance-channel.ts';
 import { STABLE, type Catalog, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy, unconfiguredEvidence } from '../additional-evidence/policy.ts';
@@ -181,10 +182,7 @@ function withReleased(
     if (isInChannel(artifact, channel)) continue;
     if (channel === STABLE && isPreRelease(version) && (options.channel ?? options.stage) === undefined) {
       note(`${name}@${version} is a pre-release, so it stays a candidate; name it with --channel to release it`);
-    } else if (channel === STABLE || (artifact.facts.kind === 'library' && !isPreRelease(version))) {
-      // No release contains a library, so promoting one would never make it stable.
-      next = withArtifact(next, { ...artifact, stage: 'stable' });
-    } else next = withArtifact(next, { ...artifact, channels: [...(artifact.channels ?? []), channel] });
+    } else next = withArtifact(next, inChannel(artifact, channel));
   }
   return next;
 }

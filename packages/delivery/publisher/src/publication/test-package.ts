@@ -14,14 +14,7 @@ import { SBOM_FILE, softwareBillOfMaterials } from '../build/sbom.ts';
 import { fileIn } from '../build/tarball.ts';
 import { storeBuild, type StoredBuild } from '../builds.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
-import {
-  artifactOf,
-  isPreRelease,
-  isYanked,
-  readState,
-  withArtifact,
-  type CatalogState,
-} from '../tree/catalog-state.ts';
+import { artifactOf, isYanked, readState, withArtifact, type CatalogState } from '../tree/catalog-state.ts';
 import { RUNTIME } from '../tree/tier-contents.ts';
 import type { Workspace } from '../workspace.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
@@ -71,10 +64,11 @@ export async function publishTestPackage(
     // Another publisher may have taken the lock in between.
     if (state.packages[NAME]?.[build.version] !== undefined) return { state, artifacts: [], isRoutine: true };
     const { artifact, files } = await signVersion(unsignedVersion(build, null, now), build, workspace, keyring);
-    const stage = isPreRelease(build.version) ? 'candidate' : 'stable';
+    // The package becomes stable together with its runtime.
+    const { stage, channels = [] } = artifactOf(state, RUNTIME, build.version);
     // Revoking a key signs only those versions again whose builds the workspace has.
     storeBuild(workspace, build);
-    const next = withArtifact(state, { ...artifact, stage });
+    const next = withArtifact(state, { ...artifact, stage, ...(stage !== 'stable' && { channels }) });
     return { state: next, artifacts: files, isRoutine: true, onlyPackument: NAME };
   });
 }

@@ -10,6 +10,7 @@ import {
   type CatalogState,
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
+import { RUNTIME } from '../tree/tier-contents.ts';
 import { readLineup, tiersOf, withChannel, withCopy, withRecord, type Draft } from './draft.ts';
 import { findChannel, isStableOnly, requireRelease, stableRelease } from './history.ts';
 import { ancestryOf } from './release-lines/ancestry.ts';
@@ -69,7 +70,17 @@ export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord)
       if (changed !== artifact) marked = withArtifact(marked, changed);
     }
   }
+  if (name === STABLE) marked = withStableLibraries(marked, record);
   return withChannel({ ...next, state: marked }, name, { release, rollout: null });
+}
+
+/** Makes the libraries stable that went to another channel with a release's runtime. No release lists them. */
+function withStableLibraries(state: CatalogState, { packages }: ReleaseRecord): CatalogState {
+  const [version = ''] = packages[RUNTIME] ?? [];
+  return Object.values(state.packages)
+    .flatMap((versions) => versions[version] ?? [])
+    .filter(({ stage, channels, facts }) => stage !== 'stable' && channels !== undefined && facts.kind === 'library')
+    .reduce((next, library) => withArtifact(next, inChannel(library, STABLE)), state);
 }
 
 /** Replaces the release of an open rollout. The same hosts stay included, and a pause stays. */

@@ -42,21 +42,33 @@ it('publish --to-npm fills a registry once, and registers it', async () => {
 it('gets each version of a library, also without a new release, and moves latest after its recall', async () => {
   const [vendor, registry] = [await testVendor(), await StandIn.start()];
   await addMirror(vendor, 'core', registry);
-  for (const version of ['0.1.0', '0.1.1']) {
+  const publish = async (version: string, ...flags: string[]) => {
     const subject = { name: '@hypersync/client', version };
     const files = new Map([
       ['package.json', Buffer.from(JSON.stringify(subject))],
       [SBOM_FILE, Buffer.from(softwareBillOfMaterials(subject, []))],
     ]);
     const about = { kind: 'library', ...subject, mechanism: null, interface: '^1.0.0' } as const;
-    storeBuild(vendor.workspace, { ...(await packArtifact(about, files)), sources: [] });
-    expect(await runSigning(vendor, 'publish')).toMatchObject({ code: 0 });
-    expect(registry.packument('client')).toMatchObject({ 'dist-tags': { latest: version } });
-  }
+    storeBuild(vendor.workspace, await packArtifact(about, files));
+    expect(await runSigning(vendor, 'publish', ...flags)).toMatchObject({ code: 0 });
+    return registry.packument('client')?.['dist-tags'];
+  };
+  for (const version of ['0.1.0', '0.1.1']) expect(await publish(version)).toEqual({ latest: version });
   await runSigning(vendor, 'recall', '@hypersync/client@0.1.1', '--level', 'warn', '--reason', 'Slow.');
   const versions = { '0.1.1': { deprecated: 'Recalled: Slow.' } };
   expect(registry.packument('client')).toMatchObject({ 'dist-tags': { latest: '0.1.0' }, versions });
   expect((await runCli(vendor, ['release', 'sbom', '1'])).stdout).toContain('client@0.1.0');
+
+  // A library of another channel becomes stable with its runtime, or when it is promoted.
+  await vendor.build('0.2.0', ['runtime']);
+  expect(await publish('0.2.0', '--channel', 'beta', '--name', 'next')).toEqual({
+    latest: '0.1.0',
+    candidate: '0.2.0',
+  });
+  await runSigning(vendor, 'channel', 'set', 'stable', 'next');
+  expect(await publish('0.2.1', 'client@0.2.1', '--channel', 'beta')).toEqual({ latest: '0.2.0', candidate: '0.2.1' });
+  await runSigning(vendor, 'promote', 'client@0.2.1');
+  expect(registry.packument('client')?.['dist-tags']).toEqual({ latest: '0.2.1' });
 });
 
 it('carries the successor of a license as soon as it is renewed', async () => {

@@ -54,6 +54,22 @@ it.for(['Azure Artifacts', 'CodeArtifact'] as const)(
   },
 );
 
+it('refuses a registry that names another address for its tarballs than the one that hosts use', async () => {
+  const [vendor, registry] = [await testVendor(), await StandIn.start()];
+  const address = registry.address.replace('127.0.0.1', 'localhost');
+  const added = await runCli(vendor, [
+    'mirror',
+    'add',
+    'one',
+    address,
+    '--tier',
+    'core',
+    '--token-command',
+    'echo secret',
+  ]);
+  expect(added).toMatchObject({ code: 69, stderr: expect.stringContaining('HS-1418') });
+});
+
 it('asks the token command anew for each update', async () => {
   const [vendor, registry] = [await testVendor(), await StandIn.start(TRAITS.CodeArtifact)];
   const file = join(vendor.box, 'short-lived');

@@ -1,9 +1,9 @@
 // Every change of the tree reaches the mirrors, or the command says which is behind.
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { openWorkspace } from '../../src/index.ts';
+import { buildPackages, openWorkspace } from '../../src/index.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { NOW, type VendorBox } from '../test-vendor.ts';
 import { addMirror, asHost, testVendor } from './as-host.ts';
@@ -132,12 +132,30 @@ it('an outdated copy of the workspace changes no mirror', async () => {
   const copy = { ...vendor, workspace: openWorkspace({ directory, clock: vendor.clock }) };
   await runSigning(vendor, 'recall', 'gossip@1.0.0', '--level', 'warn', '--reason', 'Slow.');
   const { writes } = registry;
-  const outdated = { code: 69, stderr: expect.stringContaining('HS-1745') };
-  expect(await runCli(copy, ['mirror', 'sync'])).toMatchObject(outdated);
-  expect(await runSigning(copy, 'recall', 'crdt@1.0.0', '--level', 'warn', '--reason', 'Slow.')).toMatchObject(
-    outdated,
-  );
+  const stderr = expect.stringContaining('HS-1745');
+  expect(await runCli(copy, ['mirror', 'sync'])).toMatchObject({ code: 69, stderr });
+  const publish = async (version: string) => {
+    await buildPackages(copy.workspace, { source: vendor.checkout, version, only: ['crdt'] });
+    return runSigning(copy, 'publish');
+  };
+  expect(await publish('1.1.0')).toMatchObject({ stdout: '', stderr: expect.stringContaining('Nothing was changed') });
+
+  // While the mirror is down, the copy overtakes its timestamp, but still lacks its recall.
+  registry.intercept = () => 401;
+  await runSigning(copy, 'publish');
+  await publish('1.2.0');
+  registry.intercept = () => undefined;
+  expect(await runCli(copy, ['mirror', 'sync'])).toMatchObject({ code: 69, stderr });
   expect(registry.writes).toBe(writes);
+
+  const seen = join(vendor.box, 'seen');
+  const latest = registry.packument('metadata')?.['dist-tags']['latest'];
+  mkdirSync(seen);
+  execFileSync('tar', ['-xzf', '-', '-C', seen], { input: registry.tarballs.get(`@hypersync/metadata@${latest}`)! });
+  expect(await runSigning(copy, 'recover', '--lost', '--seen', seen)).toMatchObject({ code: 0 });
+  const host = await asHost(copy, registry);
+  expect(host.catalog.revocations.yanked).toMatchObject([{ package: '@hypersync/mechanism-gossip' }]);
+  expect(await host.install()).toContain('@hypersync/mechanism-crdt@1.2.0');
 });
 
 it('a job whose push fails leaves the mirrors alone, and can be repeated in a new clone', async () => {
@@ -149,17 +167,18 @@ it('a job whose push fails leaves the mirrors alone, and can be repeated in a ne
   // The vendor's registry is not running, and the publisher must not look for it on another machine.
   const facts = join(workspace.directory, 'vendor.json');
   writeFileSync(facts, readFileSync(facts, 'utf8').replace(workspace.registry, 'http://127.0.0.1:1'));
-  await vendor.build('1.1.0', ['gossip']);
   git(workspace.directory, 'init', '--initial-branch', 'main');
   git(workspace.directory, 'add', '--all');
   git(workspace.directory, 'commit', '--message', 'Add the workspace');
   git(box, 'clone', '--bare', workspace.directory, 'remote.git');
-  const job = (name: string, ...line: string[]) => {
+  const job = async (name: string, ...line: string[]) => {
     const directory = join(box, name);
     git(box, 'clone', 'remote.git', name);
     cpSync(workspace.paths.keys, join(directory, 'keys'), { recursive: true });
     writeFileSync(join(directory, 'stray-secret'), 'secret');
-    return runSigning({ ...vendor, workspace: openWorkspace({ directory, clock, env: identity }) }, ...line);
+    const clone = openWorkspace({ directory, clock, env: identity });
+    await buildPackages(clone, { source: vendor.checkout, version: '1.1.0', only: ['gossip', 'crdt'] });
+    return runSigning({ ...vendor, workspace: clone }, ...line, 'gossip@1.1.0');
   };
   const hook = join(box, 'remote.git/hooks/pre-receive');
   writeFileSync(hook, '#!/bin/sh\nexit 1\n', { mode: 0o755 });
@@ -174,5 +193,7 @@ it('a job whose push fails leaves the mirrors alone, and can be repeated in a ne
   expect(await job('second', 'publish')).toMatchObject({ code: 0 });
   expect(await job('third', 'publish')).toMatchObject({ code: 0, stdout: expect.stringContaining('Nothing to do') });
   expect(await (await asHost(vendor, registry)).install()).toContain('@hypersync/mechanism-gossip@1.1.0');
-  expect(git(join(box, 'remote.git'), 'ls-tree', '--name-only', 'main')).not.toMatch(/stray|keys/);
+  const pushed = git(join(box, 'remote.git'), 'ls-tree', '-r', '--name-only', 'main');
+  expect(pushed).toContain('builds/mechanism-gossip-1.1.0.tgz');
+  expect(pushed).not.toMatch(/stray|^keys|crdt-1\.1\.0/m);
 });
