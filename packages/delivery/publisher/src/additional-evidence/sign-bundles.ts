@@ -1,6 +1,6 @@
 /** @file Signs the additional bundles that are missing or no longer valid. */
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { bytesEqual, fromUtf8, isHyperSyncError, sha512Hex } from '@hypersync/base';
+import { bytesEqual, isHyperSyncError, sha512Hex } from '@hypersync/base';
 import {
   bundleExtension,
   type ArtifactEntry,

@@ -106,8 +106,8 @@ export async function syncMirrors(
 }
 
 /**
- * Keeps an outdated copy of the workspace from signing. Only a timestamp that the vendor has signed counts, and a mirror
- * that cannot be read is passed over, so that no mirror can block a recall.
+ * Keeps an outdated copy of the workspace from signing. Only a timestamp that the vendor has signed counts, and a
+ * mirror that cannot be read is passed over, so that no mirror can block a recall.
  * @throws HS-1745 if a mirror has a later publication.
  */
 export async function checkNotBehindMirrors(workspace: Workspace, { root, timestamp }: TufHeads): Promise<void> {
