@@ -87,7 +87,10 @@ export async function mirrorContent(workspace: Workspace, tier: Mirror['tier']):
     if (isAllowed || versions.length > 0) packages.push(mirroredPackage(state, name, versions));
     else withheld.push(name);
   }
-  const artifacts = packages.flatMap(({ versions }) => versions);
+  // Hosts install only the releases that the mirror carries, so other bundles would only make the package grow.
+  const artifacts = packages
+    .flatMap(({ versions }) => versions)
+    .filter(({ entry }) => released.has(`${entry.name}@${entry.version}`));
   const metadata = new Map([...files, ...bundlesOf(workspace, artifacts), ...currentMetadata(workspace, heads, tiers)]);
   const [timestamp, root] = [heads.timestamp?.version ?? 0, heads.root?.document.signed.version ?? 0];
   const metadataVersion = `${state.release}.${timestamp}.${100 * root + (tier === 'all' ? 0 : TIERS.indexOf(tier) + 1)}`;

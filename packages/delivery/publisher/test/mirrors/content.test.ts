@@ -58,6 +58,8 @@ it('gets each version of a library, also without a new release, and moves latest
   const versions = { '0.1.1': { deprecated: 'Recalled: Slow.' } };
   expect(registry.packument('client')).toMatchObject({ 'dist-tags': { latest: '0.1.0' }, versions });
   expect((await runCli(vendor, ['release', 'sbom', '1'])).stdout).toContain('client@0.1.0');
+  // Only hosts read signature bundles, and they install nothing outside a release.
+  expect([...(await metadataOf(registry)).keys()].join()).not.toContain('bundles/client');
 
   // A library of another channel becomes stable with its runtime, or when it is promoted.
   await vendor.build('0.2.0', ['runtime']);
