@@ -52,8 +52,12 @@ export class NpmTarget implements Disposable {
     return this.#connection.scope;
   }
 
+  /** @throws HS-1418 if the registry names another origin for its tarballs, which hosts refuse. */
   async list(name: string): Promise<NpmListing> {
-    return listingOf(name, await packumentIfAny(this.#connection, name));
+    const listing = listingOf(name, await packumentIfAny(this.#connection, name));
+    const newest = [...listing.versions].at(-1);
+    if (newest !== undefined) tarballUrl(newest[1].dist, `${name}@${newest[0]}`, this.#connection.base);
+    return listing;
   }
 
   /** Downloads a listed version. Returns null if the registry sends something else than it lists. */
@@ -116,19 +120,14 @@ export class NpmTarget implements Disposable {
 
   /**
    * Waits until the registry lists the versions that it has accepted.
-   * @throws HS-1417 if it does not within a minute, or HS-1418 if it serves them from another origin.
+   * @throws HS-1417 if it does not within a minute.
    */
   async listWith(name: string, versions: readonly string[]): Promise<NpmListing> {
     const { wait, signal } = this.#connection.retry;
     for (let attempt = 0; ; attempt++) {
       const listing = await this.list(name);
       const absent = versions.find((version) => !listing.versions.has(version));
-      if (absent === undefined) {
-        // A registry behind a proxy may name another address for its tarballs, which hosts refuse.
-        for (const version of versions)
-          tarballUrl(listing.versions.get(version)?.dist ?? {}, `${name}@${version}`, this.#connection.base);
-        return listing;
-      }
+      if (absent === undefined) return listing;
       const pause = LISTING_PAUSES_MS[attempt];
       if (pause === undefined)
         throw new HyperSyncError(codes.unexpectedResponse, `${name}@${absent} was accepted, but is not listed.`);

@@ -135,7 +135,7 @@ export const REGISTRY_CLIENT_ERRORS = {
     title: 'Tarball URL points to another host',
     cause:
       'A packument lists a tarball outside the registry. Following such a URL would let anyone who can edit a packument choose the download source.',
-    hint: "Correct the registry's public URL (in Verdaccio, VERDACCIO_PUBLIC_URL), or use the URL that its packuments contain.",
+    hint: "Correct the registry's public URL (VERDACCIO_PUBLIC_URL in Verdaccio, ROOT_URL in Gitea), or use the URL that its packuments contain.",
     exit: 80,
     http: 502,
   },

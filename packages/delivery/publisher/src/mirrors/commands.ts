@@ -137,8 +137,12 @@ async function register(
     );
   }
   const { addMirror } = await import('./sync.ts');
-  const { published, existing } = await addMirror(workspace, { name, address, tier, allowAnonymous }, { login, widen });
-  const text = `Published ${published.length} packages; ${existing.length} already existed.`;
+  const update = await addMirror(workspace, { name, address, tier, allowAnonymous }, { login, widen });
+  const { published = [], existing = [] } = update ?? {};
+  const text =
+    update === null
+      ? 'Nothing is published yet, so only the first publication can show whether hosts can use this registry.'
+      : `Published ${published.length} packages; ${existing.length} already existed.`;
   context.console.result({ ...body, published, existing }, `${text} Every publication now updates the mirror ${name}.`);
   if ((await import('../clone/git.ts')).isTracked(workspace))
     context.console.note('Git ignores the credential in keys/mirrors/. If CI publishes, update its secret with keys/.');

@@ -33,7 +33,8 @@ const FOR_STATUS: NetworkLimits = { connectTimeoutMs: 5000, idleTimeoutMs: 10_00
 
 /**
  * Registers a mirror, or changes the one with its name, and fills it. Nothing is registered unless the registry accepts
- * the credential and can hold the tier.
+ * the credential and can hold the tier, and an empty one is registered only once it is filled.
+ * @returns Null before the first publication.
  * @param options.login Null keeps the credential that the mirror has.
  * @param options.widen Consents to giving a higher tier to a registry that was filled for a lower one.
  * @throws HS-1766 if another mirror has the address, or HS-1765 if the mirror is registered but could not be filled.
@@ -42,7 +43,7 @@ export async function addMirror(
   workspace: Workspace,
   mirror: Mirror,
   { login: given, widen }: { readonly login: MirrorLogin | null; readonly widen: boolean },
-): Promise<MirrorUpdate> {
+): Promise<MirrorUpdate | null> {
   const twin = readMirrors(workspace).find(
     ({ name, address }) => (name === mirror.name) !== (address === mirror.address),
   );
@@ -53,11 +54,18 @@ export async function addMirror(
   }
   const login = given ?? readLogin(workspace, mirror) ?? { token: null, command: null };
   using target = await connect(workspace, mirror, login, FOR_UPDATES);
-  if (isPublished(workspace)) await readMirror(target, mirror, await lockedContent(workspace, mirror), widen);
-  else await target.list(nameInScope(METADATA_PACKAGE, target.scope));
+  if (!isPublished(workspace)) {
+    await target.list(nameInScope(METADATA_PACKAGE, target.scope));
+    saveMirror(workspace, mirror, login);
+    return null;
+  }
+  const [content] = (await pushedContents(workspace, [mirror])) as [MirrorContent];
+  const state = await readMirror(target, mirror, content, widen);
+  // A registry with metadata may have hosts, so it is registered even if its update fails.
+  const first = state.newest === null ? await updateMirror(workspace, { mirror, target }, content, state) : null;
   saveMirror(workspace, mirror, login);
-  const [update = { published: [], existing: [] }] = await syncMirrors(workspace, [mirror], widen);
-  return update;
+  const [update] = (await syncMirrors(workspace, [mirror], widen)) as [MirrorUpdate];
+  return first ?? update;
 }
 
 /**
@@ -73,10 +81,7 @@ export async function syncMirrors(
   if (mirrors.length === 0 || !isPublished(workspace)) return [];
   let contents: readonly MirrorContent[];
   try {
-    contents = await withTreeLock(workspace, async () => {
-      pushPublication(workspace);
-      return Promise.all(mirrors.map(({ tier }) => mirrorContent(workspace, tier)));
-    });
+    contents = await pushedContents(workspace, mirrors);
   } catch (thrown) {
     throw behind([{ mirrors, error: errorFrom(thrown) }]);
   }
@@ -143,18 +148,17 @@ export function mirrorStatuses(workspace: Workspace): Promise<readonly MirrorSta
   return Promise.all(readMirrors(workspace).map(statusOf));
 }
 
-/** Reads what a mirror must hold, while no publication changes the tree. */
-function lockedContent(workspace: Workspace, { tier }: Mirror): Promise<MirrorContent> {
-  return withTreeLock(workspace, () => mirrorContent(workspace, tier));
-}
-
-async function withTreeLock<T>({ paths }: Workspace, read: () => Promise<T>): Promise<T> {
-  const unlock = await lockTree(paths.tree);
+/** Pushes the tree and reads what each mirror must hold, while no publication changes the tree. */
+async function pushedContents(workspace: Workspace, mirrors: readonly Mirror[]): Promise<readonly MirrorContent[]> {
+  const { tree } = workspace.paths;
+  const unlock = await lockTree(tree);
   try {
-    if (!isInterrupted(paths.tree)) return await read();
-    throw new HyperSyncError(codes.treeInconsistent, 'A publication was interrupted.', {
-      hint: 'Complete it with hyper-publish publish --renew.',
-    });
+    if (isInterrupted(tree)) {
+      const hint = 'Complete it with hyper-publish publish --renew.';
+      throw new HyperSyncError(codes.treeInconsistent, 'A publication was interrupted.', { hint });
+    }
+    pushPublication(workspace);
+    return await Promise.all(mirrors.map(({ tier }) => mirrorContent(workspace, tier)));
   } finally {
     unlock();
   }

@@ -7,6 +7,7 @@ import {
   artifactOf,
   compareVersions,
   isYanked,
+  selectedVersion,
   withArtifact,
   type CatalogState,
   type PublishedArtifact,
@@ -110,8 +111,13 @@ function voidsStep(state: CatalogState, { channel, release }: Pointer, { entry }
 }
 
 /** Says what still points to the yanked version, and how to correct that. */
-function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly string[] {
+function unreplaced(state: CatalogState, { entry, facts }: PublishedArtifact): readonly string[] {
   if (!isYanked(state, entry.name, entry.version)) return [];
+  const latest = facts.kind === 'library' ? selectedVersion(state, entry.name)?.entry : undefined;
+  if (latest !== undefined && isYanked(state, latest.name, latest.version))
+    return [
+      `Every stable version of ${entry.name} is recalled, so npm still gets one from a mirror. Publish or promote a fix.`,
+    ];
   const hasIt = (number: number): boolean => versionIn(requireRelease(state, number), entry.name) === entry.version;
   const advice = (flag: string, lacking: string): string =>
     `keeps the recalled ${shortId(entry)}, because its release line has no ${lacking}. Publish a fix by name with ${flag}.`;

@@ -61,6 +61,10 @@ it('gets each version of a library, also without a new release, and moves latest
   // Only hosts read signature bundles, and they install nothing outside a release.
   expect([...(await metadataOf(registry)).keys()].join()).not.toContain('bundles/client');
 
+  const last = ['recall', '@hypersync/client@0.1.0', '--level'];
+  expect((await runSigning(vendor, ...last, 'warn', '--reason', 'Slow.')).stderr).toContain('Every stable version of');
+  await runSigning(vendor, ...last, 'none');
+
   // A library of another channel becomes stable with its runtime, or when it is promoted.
   await vendor.build('0.2.0', ['runtime']);
   expect(await publish('0.2.0', '--channel', 'beta', '--name', 'next')).toEqual({
@@ -131,8 +135,8 @@ it('sends no paid plugin to a registry that anybody can read, unless the vendor 
   const vendor = await testVendor('published every tier');
   const registry = await StandIn.start({ ...TRAITS.plain, authorization: null });
   const refused = await addMirror(vendor, 'pro', registry, 'pro');
-  expect(refused).toMatchObject({ code: 69, stderr: expect.stringContaining('--allow-anonymous') });
-  expect(await runCli(vendor, ['mirror', 'sync'])).toMatchObject({ code: 69 });
+  expect(refused).toMatchObject({ code: 78, stderr: expect.stringContaining('--allow-anonymous') });
+  expect((await runCli(vendor, ['mirror', 'sync'])).stdout).toContain('There are no mirrors');
   expect([...registry.packuments.keys()]).toEqual(['@hypersync/runtime']);
   expect(await addMirror(vendor, 'pro', registry, 'pro', '--allow-anonymous')).toMatchObject({ code: 0 });
   expect(registry.packument('mechanism-paxos')).toBeDefined();

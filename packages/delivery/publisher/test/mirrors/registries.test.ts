@@ -67,7 +67,8 @@ it('refuses a registry that names another address for its tarballs than the one 
     '--token-command',
     'echo secret',
   ]);
-  expect(added).toMatchObject({ code: 69, stderr: expect.stringContaining('HS-1418') });
+  expect(added).toMatchObject({ code: 80, stderr: expect.stringContaining('HS-1418') });
+  expect(await addMirror(vendor, 'one', registry)).toMatchObject({ code: 0 });
 });
 
 it('asks the token command anew for each update', async () => {

@@ -85,6 +85,13 @@ it('names the mirror that is behind, updates the others, and makes up for it whe
   expect(await statusOf(vendor)).toMatchObject({ mirrors: [{ state: 'current' }, {}], warnings: [] });
 });
 
+it('fills a mirror that was added before the first publication', async () => {
+  const [vendor, registry] = [await testVendor('built'), await StandIn.start()];
+  expect((await addMirror(vendor, 'one', registry)).json()).toMatchObject({ name: 'one', published: [] });
+  expect(await runSigning(vendor, 'publish')).toMatchObject({ code: 0 });
+  expect(await (await asHost(vendor, registry)).install()).toHaveLength(6);
+});
+
 it('a slow update neither delays a recall nor undoes it', async () => {
   const { vendor, registry } = await mirrored();
   const [arrived, released] = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
