@@ -25,6 +25,7 @@ const FOREIGN = new Set([
   'node_modules',
   'HTTP_PROXY',
   '--ignore-scripts',
+  'ROOT_URL',
   'VERDACCIO_PUBLIC_URL',
   'print_certs',
   'bin_t',
