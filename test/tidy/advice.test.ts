@@ -19,7 +19,7 @@ const PROGRAMS = {
   'hyper-registry': 'registry/src/main.ts',
 };
 
-/** Names that belong to curl, Node.js, npm, Verdaccio, openssl and SELinux. */
+/** Names that belong to curl, Node.js, npm, Verdaccio, Gitea, openssl and SELinux. */
 const FOREIGN = new Set([
   'NODE_PATH',
   'node_modules',
