@@ -1,14 +1,14 @@
 # The image built from deployment/container with your vendor's installer. If your registry requires authentication,
 # set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret. A parent chart's global.imageRegistry and
 # global.imagePullSecrets apply too.
-image: { repository: hypersync, tag: "0.6.0", pullPolicy: IfNotPresent, pullSecret: "" }
+image: { repository: hypersync, tag: "0.6.0", digest: "", pullPolicy: IfNotPresent, pullSecret: "" }
 
 # The name of the StatefulSet, with which all other names start. The default is the release's name. The members are
 # named after it, so it cannot change later.
 fullnameOverride: ""
 
 # The number of members. The rollout scales the cluster and the StatefulSet to it. CORE needs four for a total order,
-# and three are enough for raft in the other tiers.
+# and three are enough for raft in the other tiers. Zero stops the cluster, and keeps its members and volumes.
 replicas: 4
 
 # The tier to install on each node. Another tier keeps the release, and a new revision number upgrades to the newest one.
@@ -42,9 +42,12 @@ install:
   # The path of an offline bundle, in the image or in one of extraVolumeMounts.
   offline: ""
 
-# The mechanism of a new cluster. The default has the strongest guarantee that the tier offers for these replicas. One
+# The cluster's mechanism. The rollout migrates a cluster that runs another one. If this is empty, an existing cluster
+# keeps its mechanism, and a new one gets the strongest guarantee that the tier offers for these replicas. A mechanism
 # without linearizable reads, such as vector-clock, must be named here.
 mechanism: ""
+# If a migration would lose a guarantee or data, repeat the name of the new mechanism here to accept that.
+allowWeaker: ""
 # Further settings under consensus in node.yaml, such as { log_level: debug, state: { quota: 4GiB } }.
 config: {}
 # The access policy, as in --set-file policy=policy.yaml. It must have the key unlisted.
@@ -55,7 +58,8 @@ files: {}
 etcd: { enabled: false }
 
 # Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin,
-# and none revokes the client.
+# and none revokes the client. In place of the role, { role, namespaces, labels, annotations } also copies the Secret to
+# those namespaces, and adds that metadata.
 clients: { admin: admin }
 # The generated certificates. dnsNames are further DNS names or IP addresses of the nodes, such as a load balancer's.
 certificates: { lifetime: 365d, dnsNames: [] }
@@ -63,7 +67,7 @@ certificates: { lifetime: 365d, dnsNames: [] }
 clusterDomain: ""
 
 # A Secret with your own identities: api.tokens and each pod's files under the keys <pod>.<file>. It takes the place of
-# mechanism, config, clients and certificates. Under the default name it is optional, and under any other required.
+# config, clients and certificates. Under the default name it is optional, and under any other required.
 identitiesSecret: hypersync-identities
 
 # Set issuer.name to have cert-manager issue and renew each pod's certificate.
@@ -89,8 +93,11 @@ rollout:
 
 backups:
   # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or a folder in extraVolumeMounts. Without it, no backups are taken.
+  # A new cluster starts from the newest backup there, and starts empty only if there is none.
   to: ""
   every: 1d
+  # A time of day in UTC, such as "02:30", from which the intervals count.
+  at: ""
   keep: 7
   # Personal data needs a backup of its data keys. These are paths in extraVolumeMounts: the file with its passphrase,
   # and a folder for it, which is needed only if `to` is a bucket.
@@ -109,8 +116,7 @@ backups:
 
 # The backup from which a new cluster starts. It is never restored into a cluster that exists.
 restore:
-  # A name that hypersync backups list shows, or the old cluster's part of it for the newest one. The restore stops
-  # if a later cluster has newer backups, and names them.
+  # The default is the newest backup. Give a name that hypersync backups list shows, or none to start empty.
   backup: ""
   # The default is backups.to. A bucket takes the endpoint, the region and the credentials from there.
   from: ""
@@ -123,6 +129,11 @@ service: { enabled: true, type: ClusterIP, annotations: {}, loadBalancerSourceRa
 # For the Prometheus Operator. With identitiesSecret, name a Secret that has ca.crt and a token with the read role.
 podMonitor: { enabled: false, interval: 30s, labels: {}, credentialsSecret: "" }
 
+# The alert rules, for the Prometheus Operator.
+prometheusRule: { enabled: false, labels: {} }
+# The dashboard, in a ConfigMap for Grafana's sidecar.
+grafanaDashboard: { enabled: false, labels: {}, annotations: {} }
+
 # Only members reach port 7000. clients and monitors are NetworkPolicy peers; monitors reach only the REST API.
 networkPolicy:
   enabled: false
@@ -132,8 +143,14 @@ networkPolicy:
 # Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices.
 endpointSlices: false
 
-# An empty className selects the default StorageClass.
-storage: { className: "", installation: 1Gi, data: 8Gi }
+# The two volumes of each member. The rollout expands the volumes when their size is raised here.
+storage:
+  installation: 1Gi
+  data: 8Gi
+  # The StorageClass of both volumes, unless one has its own. If it is empty, the cluster's default applies.
+  className: ""
+  installationClassName: ""
+  dataClassName: ""
 
 resources:
   requests: { cpu: 500m, memory: 512Mi }

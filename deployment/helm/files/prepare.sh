@@ -31,8 +31,8 @@ else
     reported=$problem
     sleep 1
   done
-  if [ -e node.yaml ] && ! grep -q '^{"config":{},.*"mechanism":""' node.json; then
-    echo "error: With your own identitiesSecret, config and mechanism belong in its node.yaml files." >&2
+  if [ -e node.yaml ] && ! grep -q '^{"config":{},' node.json; then
+    echo "error: With your own identitiesSecret, config belongs in its node.yaml files." >&2
     exit 78
   fi
   { [ ! -e node.yaml ] || cat node.yaml; } | sha256sum | cut -c 1-64 >digest

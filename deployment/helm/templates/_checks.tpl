@@ -22,17 +22,8 @@
 {{- if not (or (hasPrefix "/" $place) $mayHaveKeys $mayHaveIdentity) }}{{ fail (printf "The bucket %s needs backups.credentialsSecret." $place) }}{{ end }}
 {{- end }}
 {{- if not (include "hypersync.mayGenerate" .) }}
-{{- if or .Values.config .Values.mechanism }}{{ fail "With your own identitiesSecret, config and mechanism belong in its node.yaml files." }}{{ end }}
+{{- if .Values.config }}{{ fail "With your own identitiesSecret, config belongs in its node.yaml files." }}{{ end }}
 {{- if and .Values.podMonitor.enabled (not .Values.podMonitor.credentialsSecret) }}{{ fail "With your own identitiesSecret, set podMonitor.credentialsSecret." }}{{ end }}
 {{- end }}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $replicas := int .Values.replicas }}
-{{- if and .Values.rollout.job (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
-{{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}
-{{- $reason := get $refusals (toString $replicas) }}
-{{- $rollout := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-rollout") }}
-{{- if not (dig "status" "readyReplicas" 0 $rollout) }}{{ $reason = printf "The pod of deployment/%s-rollout is not running." $name }}{{ end }}
-{{- if not (include "hypersync.installedSettings" . | fromJson) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
-{{- with $reason }}{{ fail (printf "The cluster cannot shrink to %d replicas now. %s" $replicas .) }}{{ end }}
-{{- end }}
+{{- include "hypersync.changeChecks" . }}
 {{- end }}

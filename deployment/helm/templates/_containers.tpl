@@ -115,6 +115,9 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
+{{/* Not empty if a new cluster looks for a backup before it serves. */}}
+{{- define "hypersync.restores" -}}{{ .Values.restore.backup }}{{- end }}
+
 {{- define "hypersync.bucketEnv" -}}
 {{- with .Values.install.noProxy }}
 # An HTTPS_PROXY in extraEnv applies to the bucket too.

@@ -25,6 +25,8 @@ template cannot read values.yaml, so those that are not empty are repeated here.
 {{- define "hypersync.laterValues" -}}
 install: {}
 etcd: {}
+prometheusRule: {}
+grafanaDashboard: {}
 serviceAccount: {}
 clients: { admin: admin }
 certificates: { lifetime: 365d, dnsNames: [] }

@@ -16,29 +16,12 @@
 {{- if and .Values.rollout.job (eq .Values.identitiesSecret "hypersync-identities") }}true{{ end }}
 {{- end }}
 
-{{/* The role of each client, as JSON. */}}
-{{- define "hypersync.clients" -}}
-{{- $clients := dict }}
-{{- if and .Values.podMonitor.enabled (not .Values.podMonitor.credentialsSecret) }}{{ $_ := set $clients "metrics" "read" }}{{ end }}
-{{- range $client, $role := .Values.clients }}{{ if ne $role "none" }}{{ $_ := set $clients $client $role }}{{ end }}{{ end }}
-{{- toJson $clients }}
-{{- end }}
-
 {{/* The files that lie beside node.yaml, as JSON. */}}
 {{- define "hypersync.files" -}}
 {{- $files := deepCopy (.Values.files | default dict) }}
 {{- with .Values.policy }}{{ $_ := set $files "policy.yaml" . }}{{ end }}
 {{- with .Values.install.ca }}{{ $_ := set $files "extra-ca.crt" . }}{{ end }}
 {{- toJson $files }}
-{{- end }}
-
-{{/* NodeValues of configure.ts in the rollout package. */}}
-{{- define "hypersync.nodeValues" -}}
-{{- $name := include "hypersync.name" . }}
-{{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace (include "hypersync.clusterDomain" .) }}
-{{- $config := .Values.config | default dict }}
-{{- $mechanism := .Values.mechanism | default (dig "protocol" "type" "" $config) }}
-{{- dict "name" $name "tier" .Values.tier "mechanism" $mechanism "domain" $domain "config" $config | toJson }}
 {{- end }}
 
 {{/* The scripts and programs that run in the members' pods and in the Job, as the data of a ConfigMap. */}}

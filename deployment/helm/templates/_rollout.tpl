@@ -42,6 +42,15 @@ that undoes `kubectl scale` is a change too, although its values are the same.
 
 {{- define "hypersync.job" -}}{{ include "hypersync.jobPrefix" . }}{{ include "hypersync.change" . }}{{- end }}
 
+{{/* NodeValues of configure.ts in the rollout package. */}}
+{{- define "hypersync.nodeValues" -}}
+{{- $name := include "hypersync.name" . }}
+{{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace (include "hypersync.clusterDomain" .) }}
+{{- $config := .Values.config | default dict }}
+{{- $mechanism := .Values.mechanism | default (dig "protocol" "type" "" $config) }}
+{{- dict "name" $name "tier" .Values.tier "mechanism" $mechanism "domain" $domain "config" $config | toJson }}
+{{- end }}
+
 {{/* Settings of record.ts in the rollout package. Only hypersync.change reads the entry values. */}}
 {{- define "hypersync.rolloutSettings" -}}
 name: {{ include "hypersync.name" . | quote }}
@@ -57,7 +66,8 @@ licenseSecret: {{ include "hypersync.licenseSecret" . | quote }}
 clusterDomain: {{ include "hypersync.clusterDomain" . | quote }}
 certificates: {{ toJson .Values.certificates }}
 clients: {{ include "hypersync.clients" . }}
-restores: {{ .Values.restore.backup | empty | not }}
+secrets: {{ include "hypersync.secretSettings" . }}
+restores: {{ include "hypersync.restores" . | empty | not }}
 {{- end }}
 
 {{/* A pod that runs a program from its volume chart. Takes a list: the root, the program and the account. */}}
@@ -77,4 +87,19 @@ containers:
     resources: {{ toJson $.Values.rollout.resources }}
     volumeMounts:
       - { name: chart, mountPath: /chart, readOnly: true }
+{{- end }}
+
+{{/* Refuses a change that the installed cluster cannot make. */}}
+{{- define "hypersync.changeChecks" -}}
+{{- $name := include "hypersync.name" . }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $replicas := int .Values.replicas }}
+{{- if and .Values.rollout.job (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
+{{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}
+{{- $reason := get $refusals (toString $replicas) }}
+{{- $rollout := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-rollout") }}
+{{- if not (dig "status" "readyReplicas" 0 $rollout) }}{{ $reason = printf "The pod of deployment/%s-rollout is not running." $name }}{{ end }}
+{{- if not (include "hypersync.installedSettings" . | fromJson) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
+{{- with $reason }}{{ fail (printf "The cluster cannot shrink to %d replicas now. %s" $replicas .) }}{{ end }}
+{{- end }}
 {{- end }}

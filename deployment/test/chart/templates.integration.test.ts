@@ -273,7 +273,7 @@ describe('the Helm chart', () => {
     [{ certificates: { dnsNames: ['lb.example:443'] } }, 'dnsNames'],
     [{ certificates: { dnsNames: ['10.0.0.300'] } }, 'dnsNames'],
     [{ certificates: { dnsNames: ['lb..example'] } }, 'dnsNames'],
-    [{ identitiesSecret: 'own', mechanism: 'raft' }, 'node.yaml'],
+    [{ identitiesSecret: 'own', config: { log_level: 'debug' } }, 'node.yaml'],
   ])('refuses %j', (values, message) => expect(() => template(values)).toThrow(message));
 
   it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {

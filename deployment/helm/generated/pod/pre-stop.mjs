@@ -43,6 +43,7 @@ const GROUPS = {
 	deployments: "apis/apps/v1",
 	events: "api/v1",
 	jobs: "apis/batch/v1",
+	persistentvolumeclaims: "api/v1",
 	poddisruptionbudgets: "apis/policy/v1",
 	pods: "api/v1",
 	secrets: "api/v1",

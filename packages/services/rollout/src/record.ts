@@ -1,6 +1,7 @@
 /** @file What the chart, the rollout and the pods tell each other through Kubernetes objects. */
 import { createHash } from 'node:crypto';
 import type { Entries, StatefulSet } from './kubernetes.ts';
+import type { SecretSettings } from './owned.ts';
 
 /** The role of a client. */
 export type Role = 'read' | 'write' | 'admin';
@@ -24,6 +25,8 @@ export interface Settings {
   readonly certificates: { readonly lifetime: string; readonly dnsNames: readonly string[] };
   /** The role of each client. */
   readonly clients: Readonly<Record<string, Role>>;
+  /** Absent in the settings of a chart before 0.6.0. */
+  readonly secrets?: SecretSettings;
   readonly restores: boolean;
 }
 

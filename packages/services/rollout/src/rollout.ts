@@ -2,16 +2,16 @@
 import * as actions from './actions.ts';
 import { currentReports, nextRecord } from './founding.ts';
 import { combineJudgements } from './health.ts';
-import { disown, ensure, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
+import { disown, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
 import { LicenseHandover, type LicenseOutcome } from './license.ts';
 import { MemberChange } from './member-change.ts';
 import { changeMembers, type MemberApi } from './members.ts';
 import { isSuperseded, Observer, type Observation } from './observer.ts';
+import { openRecord } from './owned.ts';
 import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from './plan.ts';
 import { containerOf, hasInstalled, type Pod } from './pods.ts';
 import {
   changeOf,
-  labelsOf,
   ordinalOf,
   podNames,
   RECORD_KEY,
@@ -95,7 +95,7 @@ export class Rollout {
     const { wanted } = sizing;
     const size = Math.max(set.spec.replicas, wanted);
     const owner = set.metadata.uid;
-    const stored = await ensure('configmaps', `${this.#name}-cluster`, labelsOf(this.#name));
+    const stored = await openRecord(settings);
     const status = stored.data ?? {};
     const known = recordIn(status);
     const isFounded = known?.owner === owner && known.founded !== null;
