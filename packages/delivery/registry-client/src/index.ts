@@ -12,7 +12,7 @@ export { readCredentialFile } from './http/credentials.ts';
 export { runCredentialCommand } from './credential-command.ts';
 export { NpmTarget, type NpmListing, type NpmUpload } from './npm-target.ts';
 export { isWebhookUrl, postWebhook } from './webhook.ts';
-export { nameInScope, parseAddress } from './http/address.ts';
+export { isLoopback, nameInScope, parseAddress } from './http/address.ts';
 export { createAgents } from './http/agents.ts';
 export { parseCertificates, withTrustedCertificates } from './http/authorities.ts';
 export { isUnknownPath } from './http/refusals.ts';

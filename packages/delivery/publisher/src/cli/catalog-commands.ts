@@ -141,7 +141,7 @@ function addPublish(program: Command, add: AddCommand): void {
       ]),
     )
     .addOption(
-      new Option('--to-npm <url>', 'the same as mirror add with --allow-anonymous and a derived name').conflicts(
+      new Option('--to-npm <url>', 'the same as mirror add, with a name derived from the address').conflicts(
         RELEASE_FLAGS,
       ),
     )

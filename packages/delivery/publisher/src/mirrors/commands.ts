@@ -77,9 +77,15 @@ export function addMirrorCommands(program: Command, add: AddCommand): void {
   );
 }
 
+/** `publish --to-npm` has no flag that consents to an open registry. It accepts one on this machine, as for a trial. */
+export async function consentOfToNpm(url: string): Promise<Pick<AddFlags, 'allowAnonymous'>> {
+  const { isLoopback, parseAddress } = await import('@hypersync/registry-client');
+  return isLoopback(parseAddress(url).hostname) ? { allowAnonymous: true } : {};
+}
+
 /** Runs `publish --to-npm`, which adds a mirror under a name that it derives from the address. */
-export function mirrorToNpm(context: CommandContext, url: string, flags: AddFlags): Promise<void> {
-  return register(context, url, { ...flags, allowAnonymous: true }, (workspace, address) => {
+export async function mirrorToNpm(context: CommandContext, url: string, flags: AddFlags): Promise<void> {
+  return register(context, url, { ...flags, ...(await consentOfToNpm(url)) }, (workspace, address) => {
     requirePublished(readHeads(workspace.paths.tree));
     const host = new URL(address).hostname.replaceAll(/[^a-z0-9.]/g, '').slice(0, 50);
     const derived = `${host}-${createHash('sha256').update(address).digest('hex').slice(0, 6)}`;

@@ -146,7 +146,7 @@ async function checkNotPublic({ workspace, mirror, refusals }: Job, name: string
     codes.mirrorRefused,
     `Anybody who can reach this registry can read it, so the plugins of ${audienceOf(mirror.tier)} were not sent.`,
     {
-      hint: 'Make the registry private. If only licensed users can reach it, add the mirror with --allow-anonymous.',
+      hint: 'Make the registry private. If only licensed users can reach it, use hyper-publish mirror add with --allow-anonymous.',
     },
   );
 }

@@ -5,6 +5,7 @@ import { packArtifact } from '../../src/build/artifact.ts';
 import { SBOM_FILE, softwareBillOfMaterials } from '../../src/build/sbom.ts';
 import { storeBuild } from '../../src/builds.ts';
 import { licenseToken } from '../../src/licenses.ts';
+import { consentOfToNpm } from '../../src/mirrors/commands.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { makeVendorBox } from '../test-vendor.ts';
 import { addMirror, asHost, testVendor, unpack } from './as-host.ts';
@@ -38,6 +39,9 @@ it('publish --to-npm fills a registry once, and registers it', async () => {
   await runSigning(vendor, 'publish');
   expect(await (await asHost(vendor, registry)).install()).toContain('@hypersync/mechanism-gossip@1.1.0');
 });
+
+it('publish --to-npm does not consent to an open registry on another machine', async () =>
+  expect(await consentOfToNpm('https://npm.example/')).toEqual({}));
 
 it('gets each version of a library, also without a new release, and moves latest after its recall', async () => {
   const [vendor, registry] = [await testVendor(), await StandIn.start()];
