@@ -1,12 +1,16 @@
 {{/*
 Not empty if the manifests declare spec.replicas. Normally the rollout sets that field, and its settings are in the
-annotation hypersync/desired. But Kubernetes resets a field that a release stops declaring, here to 1, so a Helm release
-of an earlier chart keeps the field and the annotation hypersync/rollout.
+annotation hypersync/desired. But a StatefulSet without the field starts at 1, and would delete the pods that it adopts
+after `kubectl delete --cascade=orphan`. Kubernetes also resets the field when a release stops declaring it. So a Helm
+release that has once declared it keeps the field and the annotation hypersync/rollout.
 */}}
 {{- define "hypersync.declaresReplicas" -}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}
-{{- $isEarlier := and $installed (not (dig "metadata" "annotations" "hypersync/desired" "" $installed)) }}
-{{- if or $isEarlier (not .Values.rollout.job) }}true{{ end }}
+{{- $name := include "hypersync.name" . }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $second := lookup "v1" "Pod" .Release.Namespace (print $name "-1") | dig "metadata" dict }}
+{{- $adopts := and (not $installed) $second (not $second.ownerReferences) (not $second.deletionTimestamp) }}
+{{- $hasDeclared := and $installed (not (dig "metadata" "annotations" "hypersync/desired" "" $installed)) }}
+{{- if or $adopts $hasDeclared (not .Values.rollout.job) }}true{{ end }}
 {{- end }}
 
 {{/* The settings in the installed StatefulSet, as JSON. They are empty without a cluster to ask. */}}
@@ -17,19 +21,21 @@ of an earlier chart keeps the field and the annotation hypersync/rollout.
 
 {{/* Changes with the chart and with any of its values. */}}
 {{- define "hypersync.valuesDigest" -}}
-{{- list .Chart.Version .Values (include "hypersync.scriptsDigest" .) (include "hypersync.controllerDigest" .) | toJson | sha256sum | trunc 8 }}
+{{- list .Chart.Version (include "hypersync.name" .) .Values (include "hypersync.scriptsDigest" .) (include "hypersync.controllerDigest" .) | toJson | sha256sum | trunc 8 }}
 {{- end }}
 
 {{/*
 Identifies one change of the release. A Job runs once and cannot be changed, so its name ends with this. Helm leaves the
 Job of a failed upgrade behind, and would take its result for that of another attempt with the same values. An upgrade
-that undoes `kubectl scale` is a change too, although its values are the same.
+that undoes `kubectl scale`, or that follows a failed Job, is a change too, although its values are the same.
 */}}
 {{- define "hypersync.change" -}}
 {{- $digest := include "hypersync.valuesDigest" . }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}
 {{- $isSameValues := eq (include "hypersync.installedSettings" . | fromJson | dig "values" "") $digest }}
-{{- if and $isSameValues (eq (int $installed.spec.replicas) (int .Values.replicas)) }}
+{{- $job := include "hypersync.installedSettings" . | fromJson | dig "job" "" }}
+{{- $hasFailed := and $job (lookup "batch/v1" "Job" .Release.Namespace $job | dig "status" "failed" 0) }}
+{{- if and $isSameValues (eq (int $installed.spec.replicas) (int .Values.replicas)) (not $hasFailed) }}
 {{- get $installed.metadata.annotations "hypersync/change" }}
 {{- else if or $isSameValues (lookup "batch/v1" "Job" .Release.Namespace (print (include "hypersync.jobPrefix" .) $digest)) }}
 {{- print $digest .Release.Revision | sha256sum | trunc 8 }}
@@ -46,9 +52,7 @@ that undoes `kubectl scale` is a change too, although its values are the same.
 {{- define "hypersync.nodeValues" -}}
 {{- $name := include "hypersync.name" . }}
 {{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace (include "hypersync.clusterDomain" .) }}
-{{- $config := .Values.config | default dict }}
-{{- $mechanism := .Values.mechanism | default (dig "protocol" "type" "" $config) }}
-{{- dict "name" $name "tier" .Values.tier "mechanism" $mechanism "domain" $domain "config" $config | toJson }}
+{{- dict "name" $name "tier" .Values.tier "domain" $domain "config" (.Values.config | default dict) | toJson }}
 {{- end }}
 
 {{/* Settings of record.ts in the rollout package. Only hypersync.change reads the entry values. */}}
@@ -67,6 +71,13 @@ clusterDomain: {{ include "hypersync.clusterDomain" . | quote }}
 certificates: {{ toJson .Values.certificates }}
 clients: {{ include "hypersync.clients" . }}
 secrets: {{ include "hypersync.secretSettings" . }}
+consensus:
+  {{- $config := .Values.config | default dict }}
+  mechanism: {{ .Values.mechanism | default (dig "protocol" "type" "" $config) | quote }}
+  allowWeaker: {{ .Values.allowWeaker | default "" | quote }}
+  config: {{ dig "protocol" "config" dict $config | toJson }}
+  state: {{ dig "state" dict $config | toJson }}
+volumes: {{ include "hypersync.volumes" . }}
 restores: {{ include "hypersync.restores" . | empty | not }}
 {{- end }}
 
@@ -94,7 +105,7 @@ containers:
 {{- $name := include "hypersync.name" . }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $replicas := int .Values.replicas }}
-{{- if and .Values.rollout.job (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
+{{- if and .Values.rollout.job (gt $replicas 0) (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
 {{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}
 {{- $reason := get $refusals (toString $replicas) }}
 {{- $rollout := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-rollout") }}

@@ -16,6 +16,7 @@ metadata: {{- $metadata }}
 rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $name }}], verbs: [get] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster], verbs: [get] }
+  - { apiGroups: [apps], resources: [deployments], resourceNames: [{{ $name }}-rollout], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -25,10 +26,12 @@ subjects:
   - { kind: ServiceAccount, name: {{ quote $account }} }
 {{- $metadata = include "hypersync.metadata" (dict "root" . "name" (print $name "-rollout") "app" "hypersync-rollout") }}
 {{- $pods := list }}
+{{- $claims := list }}
 {{- $read := list .Values.identitiesSecret (include "hypersync.licenseSecret" .) | compact }}
 {{- /* There are more pods than replicas while the cluster shrinks, and after kubectl scale. */}}
 {{- range until (mul 2 .Values.replicas | max 32 | int) }}
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
+{{- $claims = concat $claims (list (printf "data-%s-%d" $name .) (printf "installation-%s-%d" $name .)) }}
 {{- if $.Values.certManager.issuer.name }}{{ $read = append $read (printf "%s-%d-tls" $name .) }}{{ end }}
 {{- end }}
 {{- $generated := list (print $name "-authority") (print $name "-members") }}
@@ -51,10 +54,11 @@ rules:
   {{- if include "hypersync.mayGenerate" . }}
   - { apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $generated }}, verbs: [get, create, patch] }
   {{- end }}
-  - { apiGroups: [""], resources: [pods], verbs: [list] }
+  - { apiGroups: [""], resources: [pods, persistentvolumeclaims], verbs: [list] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson $claims }}, verbs: [patch] }
   - { apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [patch, delete] }
   - { apiGroups: [""], resources: [pods/eviction], resourceNames: {{ toJson $pods }}, verbs: [create] }
-  - { apiGroups: [""], resources: [events], verbs: [create] }
+  - { apiGroups: [""], resources: [events], verbs: [create, list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

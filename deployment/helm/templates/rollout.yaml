@@ -1,7 +1,8 @@
 {{- include "hypersync.defaults" . -}}
 {{- if .Values.rollout.job }}
 {{- $name := print (include "hypersync.name" .) "-rollout" }}
-# Creates and renews the identities, changes the members, replaces outdated pods and sets the disruption budget.
+# Creates and renews the identities, changes the members, migrates, replaces outdated pods, expands volumes, and sets
+# the disruption budget.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "app" "hypersync-controller") }}
@@ -9,13 +10,17 @@ spec:
   replicas: 1
   # The old pod stays until the new one runs, so that a bad image does not leave the cluster without one.
   strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
-  minReadySeconds: 3
+  # Helm, Argo CD and the Job report a pod that is not ready by then. An autoscaler may need minutes for its machine.
+  progressDeadlineSeconds: 240
   selector:
     matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }}
   template:
     metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-controller" "annotations" (dict "hypersync/scripts" (include "hypersync.controllerDigest" .))) }}
     spec:
       {{- include "hypersync.rolloutPod" (list . "main.mjs" $name) | nindent 6 }}
+          ports: [{ name: probes, containerPort: 8080 }]
+          readinessProbe: { httpGet: { path: /readyz, port: probes }, periodSeconds: 3, timeoutSeconds: 5, failureThreshold: 10 }
+          livenessProbe: { httpGet: { path: /livez, port: probes }, periodSeconds: 30, timeoutSeconds: 10, failureThreshold: 4 }
       volumes:
         - name: chart
           projected:
@@ -30,6 +35,11 @@ kind: Job
 metadata: {{- include "hypersync.metadata" (dict "root" . "name" (include "hypersync.job" .) "app" "hypersync-rollout") }}
 spec:
   backoffLimit: 2
+  podFailurePolicy:
+    rules:
+      # The rollout is blocked, and the pod's last line says why.
+      - { action: FailJob, onExitCodes: { operator: In, values: [69] } }
+      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget, status: "True" }] }
   template:
     # A service mesh's sidecar would keep the Job running. The Job talks only to the Kubernetes API, and needs none.
     {{- $labels := dict "sidecar.istio.io/inject" "false" "kuma.io/sidecar-injection" "disabled" }}

@@ -59,6 +59,7 @@ export async function runRolloutStep({ root }: Checkout, objects: Objects): Prom
 
 function askApi(objects: Objects, { method, path }: RequestOptions, body: Run['json']): unknown {
   const key = /namespaces\/default\/([^?]+)/.exec(path!)![1]!;
+  if (method === 'GET' && (key === 'events' || key === 'persistentvolumeclaims')) return { items: [] };
   if (method === 'GET') return key === 'pods' ? { items: podsIn(objects) } : objects[key];
   if (key === 'events') return body;
   if (method !== 'PATCH') throw new Error(`The rollout has sent ${method} ${key}.`);

@@ -18,7 +18,7 @@ import { Platform } from './platform.ts';
 export interface ClusterOptions {
   /** How long DNS answers are cached. The default is 1, and kubeadm's is 30. */
   readonly dnsTtlSeconds?: number;
-  /** The number of volumes, each of which serves one claim and is not reused. The default is 40. */
+  /** The number of volumes, each of which serves one claim and is not reused. The default is 64. */
   readonly volumes?: number;
 }
 
@@ -91,7 +91,7 @@ export class Cluster extends Platform {
   }
 
   async #createVolumes(): Promise<void> {
-    const { volumes = 40 } = this.#options;
+    const { volumes = 64 } = this.#options;
     const folders = Array.from({ length: volumes }, (_, index) => join(this.folder, 'volumes', `volume-${index}`));
     // A new ext4 disk is not empty.
     for (const folder of folders) mkdirSync(join(folder, 'lost+found'), { recursive: true, mode: 0o700 });

@@ -65,9 +65,9 @@ function peersOf({ founders, founded, candidates }, founds) {
 	return [...new Set([...members, ...earlier])];
 }
 function configurationOf(record, founds) {
-	const { config, mechanism, name, domain } = values;
+	const { config, name, domain } = values;
 	const peers = record === null ? [] : peersOf(record, founds);
-	const type = record?.founded?.mechanism || mechanism || recommend(Math.max(1, peers.length));
+	const type = record?.founded?.mechanism || record?.mechanism || recommend(Math.max(1, peers.length));
 	const files = {
 		cert_file: "node.crt",
 		key_file: "node.key",

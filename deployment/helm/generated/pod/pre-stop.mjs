@@ -99,8 +99,7 @@ async function isNeeded() {
 	const set = await find("statefulsets", name);
 	if (set === null || set.metadata.deletionTimestamp !== void 0 || set.spec.replicas === 0) return false;
 	const { data = {} } = await find("configmaps", `${name}-cluster`) ?? {};
-	const record = recordIn(data);
-	return record?.owner === set.metadata.uid && record.founded?.members.some(({ id }) => id === pod) === true && isBeyondReplicas(name, pod, set.spec.replicas) || data["held"]?.includes(uid) === true;
+	return recordIn(data)?.founded?.members.some(({ id }) => id === pod) === true && isBeyondReplicas(name, pod, set.spec.replicas) || data["held"]?.includes(uid) === true;
 }
 const mayBeTemporary = (thrown) => !(thrown instanceof HttpError && [401, 403].includes(thrown.status));
 let waits = await isNeeded().catch(() => false);

@@ -86,21 +86,32 @@ function versionOf(set) {
 	return `${set.metadata.uid}/${set.metadata.generation}/${changeOf(set)}`;
 }
 // src/programs/wait.ts
-const BLOCKED_MS = 6e4;
+const BLOCKED = 69;
+const REFUSED_MS = 6e4;
 const name = process.argv[2];
+async function problemOfRollout() {
+	const deployment = await find("deployments", `${name}-rollout`);
+	if (deployment === null || deployment.status.observedGeneration !== deployment.metadata.generation) return void 0;
+	return deployment.status.conditions?.find(({ type, status, lastTransitionTime }) => type === "ReplicaFailure" ? Date.now() - Date.parse(lastTransitionTime) > REFUSED_MS : type === "Progressing" && status === "False")?.message;
+}
 async function readStatus() {
 	const set = await find("statefulsets", name);
-	const status = (await find("configmaps", `${name}-cluster`))?.data;
-	if (set === null || status?.observed !== versionOf(set)) return { message: `Waiting for deployment/${name}-rollout.` };
-	const { state, message, since } = status;
-	if (state === "done") return {
-		message,
+	const stored = (await find("configmaps", `${name}-cluster`))?.data;
+	const status = set !== null && stored?.observed === versionOf(set) ? stored : void 0;
+	if (status?.state === "done") return {
+		message: status.message,
 		exitCode: 0
 	};
-	return set.metadata.annotations?.["meta.helm.sh/release-name"] !== void 0 && state === "blocked" && Date.now() - Date.parse(since) > BLOCKED_MS ? {
-		message,
-		exitCode: 1
-	} : { message };
+	if (status?.state === "blocked") return {
+		message: `error: ${status.message}`,
+		exitCode: BLOCKED
+	};
+	const problem = await problemOfRollout();
+	if (problem === void 0) return { message: status?.message ?? `Waiting for deployment/${name}-rollout.` };
+	return {
+		message: `error: The pod of deployment/${name}-rollout does not become ready: ${problem}`,
+		exitCode: BLOCKED
+	};
 }
 process.once("SIGTERM", () => process.exit(143));
 for (let last = "";; await setTimeout(1e3)) {

@@ -12,6 +12,7 @@ import {
   type StatefulSet,
 } from './kubernetes.ts';
 import { releaseOf, type Pod, type PodObject } from './pods.ts';
+import { FIRST_CHANGE } from './record.ts';
 import { SIZING, type Sizing } from './replicas.ts';
 
 interface Budget {
@@ -65,8 +66,9 @@ export async function setBudget(name: string, maxUnavailable: number): Promise<v
  * Annotates pods. A changed annotation makes the kubelet update the pod's mounted Secrets and ConfigMaps at once,
  * instead of within minutes.
  */
-export async function annotatePods(pods: readonly PodObject[], annotations: Entries): Promise<void> {
+export async function annotatePods(pods: readonly PodObject[], changed: Entries, change: string): Promise<void> {
   for (const { metadata } of pods) {
+    const annotations = { ...changed, [FIRST_CHANGE]: metadata.annotations?.[FIRST_CHANGE] ?? change };
     const isAnnotated = Object.entries(annotations).every(([key, value]) => metadata.annotations?.[key] === value);
     if (isAnnotated || metadata.deletionTimestamp !== undefined) continue;
     await patch('pods', metadata.name, { metadata: { uid: metadata.uid, annotations } });
@@ -75,11 +77,9 @@ export async function annotatePods(pods: readonly PodObject[], annotations: Entr
 
 /** Records the release of a current pod, so that later pods install the same; see templates/releases.yaml. */
 export async function recordRelease(name: string, pod: PodObject): Promise<void> {
-  const installed = releaseOf(pod);
-  if (installed === null) return;
   const { data = {} } = await call<DataObject>('GET', 'configmaps', `/${name}-releases`);
-  if (installed.key in data) return;
-  await patch('configmaps', `${name}-releases`, { data: { [installed.key]: installed.release } });
+  const added = Object.entries(releaseOf(pod)).filter(([key]) => !(key in data));
+  if (added.length > 0) await patch('configmaps', `${name}-releases`, { data: Object.fromEntries(added) });
 }
 
 /**

@@ -7,7 +7,11 @@ import type { ClusterRecord, Member, Membership } from './record.ts';
 export interface FoundingFacts {
   /** The UID of the StatefulSet. */
   readonly owner: string;
+  /** Whether it has adopted the running pods of a StatefulSet that was deleted with `--cascade=orphan`. */
+  readonly hasAdopted: boolean;
   readonly replicas: number;
+  /** The chart's value. */
+  readonly mechanism: string;
   readonly candidates: readonly Member[];
   readonly pods: readonly Pod[];
 }
@@ -31,10 +35,10 @@ export function currentReports(pods: readonly Pod[], known: Membership | null): 
  */
 export function nextRecord(stored: ClusterRecord | null, facts: FoundingFacts): ClusterRecord | null {
   const { owner, candidates, replicas } = facts;
-  const own = stored?.owner === owner ? stored : null;
+  const own = stored !== null && (stored.owner === owner || facts.hasAdopted) ? { ...stored, owner } : null;
   const founders = own?.founders ?? {};
   const founded = membershipOf(own?.founded ?? null, stored?.founded ?? null, facts);
-  if (founded !== null) return { owner, founders, founded, candidates };
+  if (founded !== null) return { ...own, owner, founders, founded, candidates };
 
   const pods = facts.pods.filter(({ isTerminating }) => !isTerminating);
   const isUnused = ({ wasBlank, wasReady, answer }: Pod): boolean =>
@@ -43,7 +47,11 @@ export function nextRecord(stored: ClusterRecord | null, facts: FoundingFacts): 
   // A running founder has been configured with the other founders, so their names can no longer change.
   const isUnderWay = pods.some(({ name, node }) => name in founders && node === 'running');
   const chosen = pods.filter(({ name }) => !isUnderWay || name in founders);
-  return { owner, founders: Object.fromEntries(chosen.map(({ name, uid }) => [name, uid])), founded, candidates };
+  // Neither can the mechanism, once a founder's node has started with it.
+  const hasStarted = pods.some(({ name, uid, answer }) => founders[name] === uid && answer.kind !== 'none');
+  const mechanism = (hasStarted ? own?.mechanism : undefined) ?? facts.mechanism;
+  const uids = Object.fromEntries(chosen.map(({ name, uid }) => [name, uid]));
+  return { owner, founders: uids, mechanism, founded, candidates };
 }
 
 /**

@@ -18,6 +18,7 @@ export interface Metadata {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly generation?: number;
+  readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly labels?: Entries;
   readonly annotations?: Entries;

@@ -1,25 +1,46 @@
 import { messageOf } from './https.ts';
-import type { Facts, Step } from './plan.ts';
+import type { Step } from './plan.ts';
 
 const RETRY_MS = 3000;
 /** After this many failures in a row, a refusal is unlikely to end by itself, so it is retried less often. */
 const LASTING_FAILURES = 5;
 const LASTING_RETRY_MS = 120_000;
 
-/** Runs one change of the members at a time, in the background, because a new member may take long to catch up. */
+/** The cluster's answer that a migration cannot start. */
+export class Refusal extends Error {
+  /** An `unfit` migration may become possible with other pods or members, such as those of another tier. */
+  readonly kind: 'unfit' | 'needs-consent';
+
+  constructor(kind: Refusal['kind'], message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** Why the last change has failed. */
+export interface Failure {
+  readonly message: string;
+  readonly isLasting: boolean;
+  readonly isUnfit?: boolean;
+}
+
+/** Runs one change of the cluster at a time, in the background, because a new member may take long to catch up. */
 export class MemberChange {
   #running: Step | null = null;
-  #failure: { readonly message: string; readonly at: number; readonly count: number } | null = null;
+  #failure: { readonly thrown: unknown; readonly at: number; readonly count: number } | null = null;
 
   get running(): Step | null {
     return this.#running;
   }
 
-  get refusal(): Facts['refusal'] {
+  /** Null once the change may be tried again. */
+  get refusal(): Failure | null {
     if (this.#failure === null) return null;
-    const { message, at, count } = this.#failure;
-    const isLasting = count >= LASTING_FAILURES;
-    return performance.now() - at < (isLasting ? LASTING_RETRY_MS : RETRY_MS) ? { message, isLasting } : null;
+    const { thrown, at, count } = this.#failure;
+    const kind = thrown instanceof Refusal ? thrown.kind : null;
+    const isLasting = count >= LASTING_FAILURES || kind === 'needs-consent';
+    if (performance.now() - at >= (isLasting ? LASTING_RETRY_MS : RETRY_MS)) return null;
+    return { message: messageOf(thrown), isLasting, isUnfit: kind === 'unfit' };
   }
 
   async run(step: Step, change: () => Promise<void>): Promise<void> {
@@ -28,7 +49,7 @@ export class MemberChange {
       await change();
       this.#failure = null;
     } catch (thrown) {
-      this.#failure = { message: messageOf(thrown), at: performance.now(), count: (this.#failure?.count ?? 0) + 1 };
+      this.#failure = { thrown, at: performance.now(), count: (this.#failure?.count ?? 0) + 1 };
     } finally {
       this.#running = null;
     }

@@ -1,6 +1,7 @@
 /** @file Asks and changes the cluster through the members' REST APIs. */
 import { X509Certificate } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
+import type { MigrationPlan } from '@hypersync/api/rest';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { HttpError, messageOf, requestJson } from './https.ts';
 import type { Credentials } from './identities.ts';
@@ -98,24 +99,29 @@ export class MemberApi {
   }
 }
 
-/**
- * Starts an epoch with other members. Under a Byzantine mechanism, members do not trust a relayed request, so each of
- * them is asked.
- */
+/** Starts an epoch with other members. */
 export async function changeMembers(
   apis: readonly MemberApi[],
   { epoch, mechanism, members }: Membership,
   { add, remove }: { readonly add: readonly Member[]; readonly remove: readonly string[] },
 ): Promise<void> {
-  const [first] = apis;
-  if (first === undefined) throw new HyperSyncError(codes.connectionLost, 'No member answers the rollout.');
   const staying = members.filter(({ id }) => !remove.includes(id)).map(({ id }) => ({ id, address: '' }));
   const added = add.map(({ id, address, publicKey }) => ({ id, address, publicKey }));
   const target = { mechanism, members: [...staying, ...added] };
-  const { askers } = await first.post<{ readonly askers: number }>('/v1/cluster/migration/plan', target);
-  const asked = askers > 1 ? apis : [first];
+  await startEpoch(apis, await planEpoch(apis, target), { ...target, fromEpoch: epoch });
+}
+
+/** Asks the first member what a migration would do. */
+export async function planEpoch([first]: readonly MemberApi[], target: object): Promise<MigrationPlan> {
+  if (first === undefined) throw new HyperSyncError(codes.connectionLost, 'No member answers the rollout.');
+  return first.post('/v1/cluster/migration/plan', target);
+}
+
+/** Starts a migration. Under a Byzantine mechanism, members do not trust a relayed request, so each of them is asked. */
+export async function startEpoch(apis: readonly MemberApi[], { askers }: MigrationPlan, target: object): Promise<void> {
+  const asked = askers > 1 ? apis : apis.slice(0, 1);
   try {
-    await Promise.any(asked.map((api) => api.post('/v1/cluster/migration', { ...target, fromEpoch: epoch })));
+    await Promise.any(asked.map((api) => api.post('/v1/cluster/migration', target)));
   } catch (thrown) {
     throw (thrown as AggregateError).errors[0];
   }

@@ -3,7 +3,7 @@ import { revokeMembers, syncIdentities, type Identities } from './identities.ts'
 import { call, find, type Entries, type Metadata, type StatefulSet } from './kubernetes.ts';
 import { MemberApi, type Answer } from './members.ts';
 import { describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
-import { labelsOf, ordinalOf, podNames, versionOf, type Settings } from './record.ts';
+import { changeOf, ordinalOf, podNames, selectorOf, versionOf, type Settings } from './record.ts';
 
 /** The pods of a release and their identities at one moment. */
 export interface Observation {
@@ -58,6 +58,7 @@ export class Observer {
     const pods = objects.map(async (pod) => {
       const wanted = {
         revision: set.status.updateRevision,
+        change: changeOf(set),
         startDigest: identities.byPod.get(pod.metadata.name)?.startDigest,
       };
       return describePod(pod, await this.#ask(pod, identities), wanted, Date.now());
@@ -91,9 +92,7 @@ export async function isSuperseded(name: string): Promise<boolean> {
  * are left out.
  */
 async function listPods(name: string, set: StatefulSet): Promise<readonly PodObject[]> {
-  const selector = Object.entries(labelsOf(name)).map((label) => label.join('='));
-  const query = `?labelSelector=${encodeURIComponent(selector.join())}`;
-  const { items } = await call<{ readonly items: readonly PodObject[] }>('GET', 'pods', query);
+  const { items } = await call<{ readonly items: readonly PodObject[] }>('GET', 'pods', selectorOf(name));
   return items
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid))
     .sort((a, b) => ordinalOf(name, a.metadata.name)! - ordinalOf(name, b.metadata.name)!);

@@ -2,8 +2,9 @@
 import { mayStop } from '@hypersync/base/may-stop';
 import { areAllUp, type Health } from './health.ts';
 import type { LicenseProblem } from './license.ts';
+import type { Failure } from './member-change.ts';
 import { hasInstalled, type Pod } from './pods.ts';
-import { isBeyondReplicas, ordinalOf, podNames, type Settings, type Status } from './record.ts';
+import { isBeyondReplicas, ordinalOf, podNames, type Obstacle, type Settings } from './record.ts';
 
 /** The health of the cluster, with what the members report about its mechanism. */
 export interface ClusterHealth extends Health {
@@ -29,7 +30,11 @@ export interface Facts {
   /** How long the cluster has had more members than replicas, counted from the last change in that difference. */
   readonly surplusSeconds: number;
   /** Why the last change of members failed, or null once it may be tried again. */
-  readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
+  readonly refusal: Failure | null;
+  /** The migration that the values ask for, and why its last attempt has failed. */
+  readonly migration: { readonly mechanism: string; readonly refusal: Failure | null } | null;
+  /** Why a volume is not as the values ask. */
+  readonly volumes: Obstacle | null;
   /** The pods that have generated keys, including those that are gone. */
   readonly generated: readonly string[];
   /** Why the cluster does not have the license in the Secret, or null. */
@@ -38,7 +43,7 @@ export interface Facts {
 
 /** One action of the rollout or, if there is nothing to do now, its state. The message is shown to the operator. */
 export type Step = { readonly message: string } & (
-  | { readonly kind: Status['state'] }
+  | { readonly kind: Obstacle['kind'] | 'done' | 'migrate' }
   | { readonly kind: 'delete' | 'evict' | 'release'; readonly pod: Pod }
   | { readonly kind: 'add' | 'remove'; readonly id: string }
   | { readonly kind: 'revoke'; readonly ids: readonly string[] }
@@ -52,13 +57,15 @@ const AFTER_CRASH_SECONDS = 60;
 
 const waiting = (message: string): Step => ({ kind: 'waiting', message });
 const blocked = (message: string): Step => ({ kind: 'blocked', message });
+const STATES: readonly Step['kind'][] = ['waiting', 'failing', 'blocked', 'done'];
 
 /** Returns the next step: the first rule's action if any rule has one, and otherwise the first reason to wait. */
 export function planStep(facts: Facts): Step {
-  if (facts.wanted === 0) return { kind: 'done', message: 'The StatefulSet has no replicas. The members are kept.' };
+  if (facts.wanted === 0) return stop(facts);
   // Pods are replaced before members are added, because a new member needs the others' security settings.
-  const steps = [addPods, shrink, revoke, release, repair, replace, grow, finish].flatMap((plan) => plan(facts) ?? []);
-  return steps.find(({ kind }) => kind !== 'waiting' && kind !== 'blocked' && kind !== 'done') ?? steps[0]!;
+  const rules = [addPods, migrate, shrink, revoke, release, repair, replace, grow, finish];
+  const steps = rules.flatMap((rule) => rule(facts) ?? []);
+  return steps.find(({ kind }) => !STATES.includes(kind)) ?? steps[0]!;
 }
 
 /** Returns the members that have no pod at this number of replicas. */
@@ -89,6 +96,12 @@ export function budgetOf(facts: Facts, isAdding: boolean): number {
   return 1 + podNames(settings.name, replicas).filter((name) => !counts(name)).length;
 }
 
+function stop({ replicas, pods }: Facts): Step {
+  if (replicas > 0) return { kind: 'scale', replicas: 0, message: 'Stopping every pod. The members are kept.' };
+  if (pods.length > 0) return waiting('Waiting for the pods to stop.');
+  return { kind: 'done', message: 'The StatefulSet has no replicas. The members are kept.' };
+}
+
 /**
  * Raises `replicas`. The first pod of a new cluster installs alone, so that the other pods install the same release
  * even if the channel moves.
@@ -96,7 +109,32 @@ export function budgetOf(facts: Facts, isAdding: boolean): number {
 function addPods({ replicas, wanted, pods, isNew }: Facts): Step | null {
   const isFirstInstalling = isNew && replicas === 1 && !pods.some(hasInstalled);
   if (replicas >= wanted || isFirstInstalling) return null;
-  return { kind: 'scale', replicas: wanted, message: `Raising replicas to ${wanted}.` };
+  const next = isNew && replicas === 0 ? 1 : wanted;
+  return { kind: 'scale', replicas: next, message: `Raising replicas to ${next}.` };
+}
+
+/**
+ * Migrates as soon as every member is up, because the next pod's tier may lack the running mechanism. If the migration
+ * does not fit the present pods or members, the other rules go first, and each of their changes brings another attempt.
+ */
+function migrate(facts: Facts): Step | null {
+  const { migration, health, held } = facts;
+  if (migration === null || migration.refusal?.isUnfit === true || health.needsRaise) return null;
+  if (migration.refusal !== null) return obstacleToMigration(facts);
+  const delay = firstDelay(facts, (pod) => !health.members.includes(pod.id) || isHealthy(pod, health));
+  if (delay !== null) return delay;
+  if (health.isMigrating || held.length > 0) return waiting('Waiting for a change of the cluster to end.');
+  return {
+    kind: 'migrate',
+    message: `Migrating the cluster to ${migration.mechanism} and the settings in the values.`,
+  };
+}
+
+function obstacleToMigration({ migration }: Facts): Step | null {
+  if (migration === null) return null;
+  const { mechanism, refusal } = migration;
+  if (refusal === null) return waiting(`Waiting to migrate to ${mechanism}.`);
+  return (refusal.isLasting ? blocked : waiting)(`The cluster cannot migrate to ${mechanism}. ${refusal.message}`);
 }
 
 /**
@@ -176,8 +214,10 @@ function repair(facts: Facts): Step | null {
   const isServing = pods.some(({ isReady }) => isReady);
   const isFine = (pod: Pod): boolean => (isServing && health.members.includes(pod.id) ? pod.isReady : hasStarted(pod));
   const mayRisk = pods.every((pod) => !pod.isTerminating && (!pod.isCurrent || isFine(pod)));
-  const isBroken = ({ id, node, isCurrent, wasReady, steadySeconds }: Pod): boolean => {
+  const isBroken = ({ id, node, isCurrent, predatesChange, failure, wasReady, steadySeconds }: Pod): boolean => {
     if (!isCurrent && lacksConsent(facts)) return false;
+    // Otherwise its old failure would count against this change until the kubelet tries again, minutes later.
+    if (isCurrent && predatesChange && failure !== null && (node !== 'running' || !isServing)) return true;
     // Only a new pod runs the init container that repairs a damaged installation.
     if (node === 'crashing') return wasReady || !isCurrent;
     if (isCurrent) return false;
@@ -195,7 +235,8 @@ function replace(facts: Facts): Step | null {
   const outdated = wantedPods(facts).filter(({ isCurrent }) => !isCurrent);
   if (outdated.length === 0) return null;
   const failed = pods.find(({ isCurrent, isTerminating, failure }) => isCurrent && !isTerminating && failure !== null);
-  if (failed !== undefined) return blocked(`The rollout has stopped at ${failed.name}, because ${failed.failure}`);
+  if (failed !== undefined) return stoppedAt(failed);
+  if (facts.migration?.refusal?.isUnfit === false) return obstacleToMigration(facts);
   // A new pod might need the license to install its release.
   if (facts.license?.kind === 'invalid') return blocked(facts.license.message);
   if (lacksConsent(facts))
@@ -251,6 +292,8 @@ function finish(facts: Facts): Step {
   if (delay !== null) return delay;
   if (facts.pods.length > facts.replicas) return waiting('Waiting for the removed pods to stop.');
   if (facts.license !== null) return (facts.license.kind === 'unanswered' ? waiting : blocked)(facts.license.message);
+  const obstacle = obstacleToMigration(facts) ?? facts.volumes;
+  if (obstacle !== null) return obstacle;
   return { kind: 'done', message: `Every pod is current and ready. ${describeNoAnswer(facts.pods) ?? ''}`.trim() };
 }
 
@@ -264,14 +307,21 @@ function firstDelay(facts: Facts, isFine: (pod: Pod) => boolean): Step | null {
   const late = pods.filter((pod) => !isFine(pod));
   const pod = late.find(({ failure }) => failure !== null) ?? late.find(({ node }) => node !== 'running') ?? late[0];
   if (pod === undefined) return null;
+  if (pod.failure !== null) return stoppedAt(pod);
   const blank = late.filter(
     ({ answer, id, wasBlank }) => wasBlank && answer.kind === 'outside' && facts.health.members.includes(id),
   );
-  if (blank.length > 0 && !facts.health.hasQuorum && pod.failure === null)
-    return waiting(
-      `There is no quorum to readmit the pods that lost their data: ${blank.map(({ name }) => name).join(', ')}.`,
-    );
-  return waiting(`Waiting for ${pod.name}: ${pod.failure ?? pod.delay ?? 'its peers do not count it as up'}`);
+  if (blank.length > 0 && !facts.health.hasQuorum) {
+    const message = `There is no quorum to readmit the pods that lost their data: ${blank.map(({ name }) => name).join(', ')}.`;
+    return { kind: pod.node === 'running' ? 'failing' : 'waiting', message };
+  }
+  return waiting(`Waiting for ${pod.name}: ${pod.delay ?? 'its peers do not count it as up'}`);
+}
+
+/** An outdated pod's failure is not final, because the pod is about to be replaced. */
+function stoppedAt({ name, isCurrent, failure }: Pod): Step {
+  const message = `The rollout has stopped at ${name}, because ${failure!.message}`;
+  return { kind: isCurrent ? failure!.kind : 'failing', message };
 }
 
 function wantedPods({ settings, replicas, pods }: Facts): readonly Pod[] {

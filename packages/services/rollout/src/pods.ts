@@ -1,6 +1,7 @@
 /** @file Reduces a pod to what the rollout needs to know. */
-import type { Metadata } from './kubernetes.ts';
+import type { Entries, Metadata } from './kubernetes.ts';
 import type { Answer } from './members.ts';
+import { FIRST_CHANGE, type Obstacle } from './record.ts';
 
 interface ContainerState {
   readonly running?: object;
@@ -51,6 +52,8 @@ export interface Pod {
   readonly id: string;
   readonly answer: Answer;
   readonly isCurrent: boolean;
+  /** Whether it was created before the chart's last change, which may have removed the cause of its failure. */
+  readonly predatesChange: boolean;
   readonly isTerminating: boolean;
   readonly isReady: boolean;
   /** How long the pod's readiness has stayed the same. */
@@ -71,22 +74,25 @@ export interface Pod {
   readonly node: 'not-started' | 'running' | 'stopped' | 'crashing';
   readonly restarts: number;
   /** Why a container keeps failing, or null. */
-  readonly failure: string | null;
+  readonly failure: Obstacle | null;
   /** Why it is not scheduled or not ready, in the words of Kubernetes. */
   readonly delay: string | null;
 }
 
 interface Wanted {
   readonly revision: string | undefined;
+  readonly change: string;
   readonly startDigest: string | undefined;
 }
 
 /** The restarts after which a container counts as crashing. */
 const CRASHES = 2;
+/** The exit codes for an unreachable server and for another temporary failure. */
+const TEMPORARY_EXITS = [69, 75];
 
 /** Combines a pod with its node's answer. The pod is current if it has the wanted revision and start files. */
 export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now: number): Pod {
-  const { name, uid, labels, deletionTimestamp } = pod.metadata;
+  const { name, uid, labels, annotations, deletionTimestamp } = pod.metadata;
   const condition = (type: string): Condition | undefined => pod.status.conditions?.find((one) => one.type === type);
   // A condition that Kubernetes has not reported yet counts as having changed just now.
   const changedAt = (type: string): number => Date.parse(condition(type)?.lastTransitionTime ?? '') || now;
@@ -98,6 +104,7 @@ export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now:
     answer,
     id: answer.kind === 'report' ? answer.report.node : name,
     isCurrent: labels?.['controller-revision-hash'] === wanted.revision && !hasOldFiles,
+    predatesChange: (annotations?.[FIRST_CHANGE] ?? wanted.change) !== wanted.change,
     isTerminating: deletionTimestamp !== undefined,
     isReady: condition('Ready')?.status === 'True',
     steadySeconds: (now - changedAt('Ready')) / 1000,
@@ -109,7 +116,7 @@ export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now:
     failure:
       containersOf(pod)
         .map(failureOf)
-        .find((text) => text !== null) ?? null,
+        .find((failure) => failure !== null) ?? null,
     delay: ['PodScheduled', 'Initialized', 'Ready'].map((type) => condition(type)?.message).find(Boolean) ?? null,
   };
 }
@@ -130,14 +137,16 @@ export function nodeStateOf(pod: PodObject): Pod['node'] {
 }
 
 /**
- * Returns the release that a pod has installed, and its key in templates/releases.yaml. The result is null for an older
- * image, which reports no release.
+ * Returns the release that a pod has installed, under each of its keys in templates/releases.yaml. An older image reports
+ * no release.
  */
-export function releaseOf(pod: PodObject): { readonly key: string; readonly release: string } | null {
-  const variables = pod.spec.initContainers.flatMap(({ env = [] }) => env);
-  const key = variables.find(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE')?.valueFrom?.configMapKeyRef?.key;
-  const release = resultOf(pod, 'install');
-  return key !== undefined && release !== null && /^\d+$/.test(release) ? { key, release } : null;
+export function releaseOf(pod: PodObject): Entries {
+  const release = resultOf(pod, 'install') ?? '';
+  const keys = pod.spec.initContainers
+    .flatMap(({ env = [] }) => env)
+    .filter(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE' || name === 'HYPERSYNC_CLUSTER_RELEASE')
+    .flatMap(({ valueFrom }) => valueFrom?.configMapKeyRef?.key ?? []);
+  return /^\d+$/.test(release) ? Object.fromEntries(keys.map((key) => [key, release])) : {};
 }
 
 function containersOf({ status }: PodObject): readonly ContainerStatus[] {
@@ -153,10 +162,10 @@ function resultOf(pod: PodObject, container: string): string | null {
 const lastExitOf = ({ state, lastState }: ContainerStatus): ContainerState['terminated'] =>
   state.terminated ?? lastState?.terminated;
 
-function failureOf(container: ContainerStatus): string | null {
+function failureOf(container: ContainerStatus): Obstacle | null {
   const { name, state, restartCount, ready } = container;
   const { reason = '', message = reason } = state.waiting ?? {};
-  if (/Image|Error/.test(reason)) return `its container ${name} cannot start: ${message}`;
+  if (/Image|Error/.test(reason)) return { kind: 'failing', message: `its container ${name} cannot start: ${message}` };
   const exit = lastExitOf(container);
   if (ready || restartCount < CRASHES || exit === undefined || exit.exitCode === 0) return null;
   // The message is the end of the container's log.
@@ -164,5 +173,11 @@ function failureOf(container: ContainerStatus): string | null {
     .exec(exit.message ?? '')?.[0]
     .replaceAll(/\s+/g, ' ')
     .trim();
-  return `its container ${name} exits with ${exit.exitCode}: ${error?.slice(0, 600) ?? exit.reason}`;
+  // A container that runs again may be about to succeed.
+  const mayPass = state.running !== undefined || TEMPORARY_EXITS.includes(exit.exitCode);
+  const said = error?.slice(0, 600) ?? `${exit.reason} ${exit.message?.trim().split('\n').at(-1) ?? ''}`.trim();
+  return {
+    kind: mayPass ? 'failing' : 'blocked',
+    message: `its container ${name} exits with ${exit.exitCode}: ${said}`,
+  };
 }

@@ -28,6 +28,38 @@ export interface Settings {
   /** Absent in the settings of a chart before 0.6.0. */
   readonly secrets?: SecretSettings;
   readonly restores: boolean;
+  /** Absent in the settings of a chart before 0.6.0, which a rollback may bring back. So is `volumes`. */
+  readonly consensus?: Consensus;
+  /** By the name of the claim template. */
+  readonly volumes?: Readonly<Record<string, Volume>>;
+}
+
+/** The values that the cluster keeps in its log. What is empty or left out stays as it is. */
+export interface Consensus {
+  readonly mechanism: string;
+  /** The mechanism to which a migration may lose guarantees or data. */
+  readonly allowWeaker: string;
+  /** The settings under `protocol.config` and `state` in `node.yaml`. */
+  readonly config: object;
+  readonly state: object;
+}
+
+/** One of a member's volumes. An empty class means any. */
+export interface Volume {
+  readonly size: string;
+  readonly className: string;
+}
+
+/** Why the rollout cannot go on. The message is shown to the operator. */
+export interface Obstacle {
+  /**
+   * - `waiting`: it ends by itself.
+   * - `failing`: something has gone wrong that may be brief, such as pulling an image. It counts as `blocked` if it
+   *   lasts.
+   * - `blocked`: the operator must act, so the chart's Job fails.
+   */
+  readonly kind: 'waiting' | 'failing' | 'blocked';
+  readonly message: string;
 }
 
 /** A member of the cluster, or a pod that can become one. */
@@ -53,6 +85,8 @@ export interface ClusterRecord {
   readonly owner: string;
   /** The UIDs of the only pods that may found the cluster, by name. */
   readonly founders: Entries;
+  /** The mechanism with which they found it. If it is empty or absent, they choose one. */
+  readonly mechanism?: string;
   /** Null until the cluster is founded. */
   readonly founded: Membership | null;
   /** Every pod, as it would be added to the cluster. */
@@ -65,8 +99,6 @@ export interface ClusterRecord {
 export interface Status {
   readonly state: 'waiting' | 'blocked' | 'done';
   readonly message: string;
-  /** When the state was entered. */
-  readonly since: string;
   /** The `versionOf` the StatefulSet to which the state refers. */
   readonly observed: string;
   /** The chart's digest of its values in that StatefulSet. */
@@ -77,17 +109,21 @@ export interface Status {
   readonly held: string;
   /**
    * A JSON object with the reason why the cluster cannot shrink to each smaller number of replicas, for
-   * templates/_checks.tpl.
+   * templates/_rollout.tpl.
    */
   readonly refusals: string;
   /** `pending` while a new cluster lacks the backup from which it starts. */
   readonly restore: string;
   /** The digest of the last content of the license Secret that the cluster has accepted. */
   readonly license: string;
+  /** The digest of the last settings in {@link Consensus} that the cluster has taken. */
+  readonly applied: string;
 }
 
 /** The annotation of the StatefulSet that holds the {@link Settings}. */
 export const SETTINGS = 'hypersync/desired';
+/** The annotation of a pod with the {@link changeOf} the StatefulSet when the rollout first saw the pod. */
+export const FIRST_CHANGE = 'hypersync/first-change';
 export const RECORD_KEY = 'cluster.json';
 
 /** Returns the record in the data of the ConfigMap, or null if there is none yet. */
@@ -121,6 +157,12 @@ export function versionOf(set: StatefulSet): string {
 /** Returns the labels of a release's objects. */
 export function labelsOf(name: string): Entries {
   return { 'app.kubernetes.io/name': 'hypersync', 'app.kubernetes.io/instance': name };
+}
+
+/** Returns the query that lists a release's objects. */
+export function selectorOf(name: string): string {
+  const labels = Object.entries(labelsOf(name)).map((label) => label.join('='));
+  return `?labelSelector=${encodeURIComponent(labels.join())}`;
 }
 
 export const podNames = (name: string, count: number): string[] =>

@@ -2,10 +2,12 @@
 import * as actions from './actions.ts';
 import { currentReports, nextRecord } from './founding.ts';
 import { combineJudgements } from './health.ts';
+import { messageOf } from './https.ts';
 import { disown, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
 import { LicenseHandover, type LicenseOutcome } from './license.ts';
 import { MemberChange } from './member-change.ts';
 import { changeMembers, type MemberApi } from './members.ts';
+import { digestOf, migrate, targetOf, type Target } from './migration.ts';
 import { isSuperseded, Observer, type Observation } from './observer.ts';
 import { openRecord } from './owned.ts';
 import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from './plan.ts';
@@ -20,31 +22,50 @@ import {
   sha256,
   versionOf,
   type ClusterRecord,
+  type Obstacle,
   type Settings,
   type Status,
 } from './record.ts';
 import { resized, sizingOf, type Sizing } from './replicas.ts';
+import { findStartProblem } from './start-problems.ts';
+import { expandVolumes, listClaims, type Claim } from './volumes.ts';
 
 /** Everything that one step has read. */
-interface Round extends Observation {
+interface Reading extends Observation {
   readonly set: StatefulSet;
   readonly settings: Settings;
   readonly sizing: Sizing;
   readonly stored: DataObject;
   readonly status: Partial<Status>;
   readonly record: ClusterRecord | null;
-  readonly license: LicenseOutcome;
+  readonly claims: readonly Claim[];
+  /** The migration that is due, or null. */
+  readonly target: Target | null;
+  readonly applied: Status['applied'];
 }
+
+/** What has become of the changes that every step makes, because they endanger no quorum. */
+interface Round extends Reading {
+  readonly license: LicenseOutcome;
+  readonly volumes: Obstacle | null;
+}
+
+/** How long something may keep failing before the rollout counts as blocked. */
+const FAILING_MS = 60_000;
 
 /** The controller of one release. Call `step` in a loop. */
 export class Rollout {
   readonly #name: string;
   readonly #observer = new Observer();
   readonly #change = new MemberChange();
+  readonly #migration = new MemberChange();
   readonly #license = new LicenseHandover();
   #surplus = { count: 0, since: 0 };
   /** A fingerprint of the cluster's state. When it changes, a refused change of members is tried again at once. */
   #circumstances = '';
+  /** The digest of the settings that this process has last given to the cluster, until the status has it. */
+  #applied: string | null = null;
+  #failing: { readonly version: string; readonly since: number } | null = null;
 
   constructor(name: string) {
     this.#name = name;
@@ -63,17 +84,28 @@ export class Rollout {
       await actions.stopRollingUpdates(set);
       return { kind: 'waiting', message: 'Changed the update strategy to OnDelete.' };
     }
-    await disown('statefulsets', set);
+    try {
+      return await this.#advance(set, settings);
+    } catch (thrown) {
+      const { kind, message } = this.#judge({ kind: 'failing', message: messageOf(thrown) }, set);
+      if (kind === 'blocked') await publishError(set, settings, message);
+      throw thrown;
+    }
+  }
 
-    const { running } = this.#change;
+  async #advance(set: StatefulSet, settings: Settings): Promise<Step> {
+    await disown('statefulsets', set);
+    const running = this.#change.running ?? this.#migration.running;
     const read = await this.#read(set, settings);
     const license = await this.#license.give(read.identities.license, this.#readyApis(read), read.status.license ?? '');
-    const round = { ...read, license };
+    const volumes = await expandVolumes(read.claims, podNames(this.#name, read.sizing.wanted), settings.volumes ?? {});
+    const round = { ...read, license, volumes };
     const facts = this.#gatherFacts(round);
-    const step: Step =
+    const planned: Step =
       running === null
         ? await waitIfPodCannotStart(planStep(facts), round)
         : { kind: 'waiting', message: running.message };
+    const step = planned.kind === 'failing' ? this.#judge(planned, set) : planned;
     await actions.setBudget(this.#name, budgetOf(facts, (running ?? step).kind === 'add'));
     const current = round.objects[round.pods.findIndex((pod) => decidesRelease(pod, round))];
     if (current !== undefined && round.status.state !== 'done') await actions.recordRelease(this.#name, current);
@@ -87,10 +119,18 @@ export class Rollout {
     await this.#take(step, round);
     if (step.message !== round.status.message && step.kind !== 'waiting')
       await actions.recordEvent(set, isRefusal(step, facts) ? 'Warning' : 'Normal', step.message);
+    if (planned.kind !== 'failing') this.#failing = null;
     return step;
   }
 
-  async #read(set: StatefulSet, settings: Settings): Promise<Omit<Round, 'license'>> {
+  /** Turns a failure into a wait, or into a block once the steps for this change have failed for too long. */
+  #judge({ message }: Step, set: StatefulSet): Step {
+    const version = versionOf(set);
+    if (this.#failing?.version !== version) this.#failing = { version, since: performance.now() };
+    return { kind: performance.now() - this.#failing.since < FAILING_MS ? 'waiting' : 'blocked', message };
+  }
+
+  async #read(set: StatefulSet, settings: Settings): Promise<Reading> {
     const sizing = sizingOf(set, settings);
     const { wanted } = sizing;
     const size = Math.max(set.spec.replicas, wanted);
@@ -101,8 +141,21 @@ export class Rollout {
     const isFounded = known?.owner === owner && known.founded !== null;
     const observed = await this.#observer.observe(set, settings, { size, isFounded, stored: status });
     const candidates = podNames(this.#name, size).flatMap((pod) => observed.identities.byPod.get(pod)?.member ?? []);
-    const record = nextRecord(known, { owner, replicas: wanted, candidates, pods: observed.pods });
-    return { ...observed, set, settings, sizing, stored, record, status };
+    const { consensus, volumes } = settings;
+    const { pods, objects } = observed;
+    const hasAdopted = objects.some(({ metadata }) => metadata.creationTimestamp! < set.metadata.creationTimestamp!);
+    const mechanism = consensus?.mechanism ?? '';
+    const record = nextRecord(known, { owner, hasAdopted, replicas: wanted, mechanism, candidates, pods });
+    const claims = volumes === undefined ? [] : await listClaims(this.#name);
+
+    if (this.#applied === status['applied']) this.#applied = null;
+    const running = record?.founded?.mechanism;
+    const digest = consensus === undefined ? '' : digestOf(consensus);
+    // A new cluster is founded with the settings in the values.
+    const applied = (running !== undefined && (this.#applied ?? status['applied'])) || digest;
+    const target = consensus === undefined || running === undefined ? null : targetOf(consensus, running, applied);
+    const read = { set, settings, sizing, stored, record, status, claims, target };
+    return { ...observed, ...read, applied: target === null ? digest : applied };
   }
 
   #readyApis({ record, pods }: Pick<Round, 'record' | 'pods'>): readonly MemberApi[] {
@@ -110,7 +163,8 @@ export class Rollout {
     return pods.filter(({ id }) => ready.includes(id)).map((pod) => this.#observer.apiOf(pod));
   }
 
-  #gatherFacts({ settings, sizing, stored, status, record, pods, identities, license }: Round): Facts {
+  #gatherFacts(round: Round): Facts {
+    const { set, settings, sizing, stored, status, record, pods, identities, license, target, volumes } = round;
     const { replicas, wanted } = sizing;
     const founded = record?.founded ?? null;
     const members = founded?.members.map(({ id }) => id) ?? [];
@@ -137,8 +191,14 @@ export class Rollout {
     };
 
     if (surplus.length !== this.#surplus.count) this.#surplus = { count: surplus.length, since: performance.now() };
-    const circumstances = JSON.stringify([wanted, founded?.epoch, health.up, pods.map(({ uid }) => uid)]);
-    if (circumstances !== this.#circumstances) this.#change.reset();
+    const circumstances = JSON.stringify([
+      wanted,
+      changeOf(set),
+      founded?.epoch,
+      health.up,
+      pods.map(({ uid }) => uid),
+    ]);
+    if (circumstances !== this.#circumstances) for (const change of [this.#change, this.#migration]) change.reset();
     this.#circumstances = circumstances;
     const surplusSeconds = (performance.now() - this.#surplus.since) / 1000;
     const [{ refusal }, { generated }] = [this.#change, identities];
@@ -153,12 +213,14 @@ export class Rollout {
       held,
       surplusSeconds,
       refusal,
+      migration: target && { mechanism: target.mechanism, refusal: this.#migration.refusal },
+      volumes,
       generated,
       license: license.problem,
     };
   }
 
-  async #take(step: Step, { settings, status, record, pods }: Round): Promise<void> {
+  async #take(step: Step, { settings, status, record, pods, target }: Round): Promise<void> {
     if (step.kind === 'delete') await actions.deletePod(step.pod);
     else if (step.kind === 'revoke') await this.#observer.revoke(this.#name, step.ids);
     else if (step.kind === 'evict') await actions.evictPod(step.pod);
@@ -169,24 +231,36 @@ export class Rollout {
       const add = candidates.filter(({ id }) => step.kind === 'add' && id === step.id);
       const remove = step.kind === 'remove' ? [step.id] : [];
       void this.#change.run(step, () => changeMembers(apis, founded!, { add, remove }));
+    } else if (step.kind === 'migrate') {
+      void this.#migration.run(step, async () => {
+        await migrate(this.#readyApis({ record, pods }), record!.founded!, target!);
+        this.#applied = digestOf(settings.consensus!);
+      });
     }
   }
 }
 
 /**
- * Replaces a step with a wait if a new pod could not start: because it has no identity, or because the rollout's own
- * pod has not started with the new image or security context.
+ * Replaces a step with the reason why a pod cannot start: Kubernetes reports a problem, the pod has no identity, or the
+ * rollout's own pod has not started with the new image or security context.
  */
-async function waitIfPodCannotStart(step: Step, { set, settings, identities }: Round): Promise<Step> {
+async function waitIfPodCannotStart(step: Step, { set, settings, identities, objects, claims }: Round): Promise<Step> {
   if (step.kind === 'evict' && (await isSuperseded(settings.name)))
     return {
       kind: 'waiting',
       message: `No pod is replaced until the new one of deployment/${settings.name}-rollout runs.`,
     };
-  const pod = podNames(settings.name, set.spec.replicas).find((name) => !identities.byPod.has(name));
+  const wanted = podNames(settings.name, set.spec.replicas);
+  const problem = step.kind === 'waiting' ? await findStartProblem({ set, wanted, pods: objects, claims }) : null;
+  if (problem !== null) return problem;
+  const pod = wanted.find((name) => !identities.byPod.has(name));
   if (pod === undefined || !['waiting', 'done', 'evict'].includes(step.kind)) return step;
   const secrets = [settings.identitiesSecret, ...(settings.mayGenerate ? [`${settings.name}-members`] : [])];
-  return { kind: 'waiting', message: `Waiting for the files of ${pod} in the Secret ${secrets.join(' or ')}.` };
+  const issued = settings.usesCertManager ? `, and for its certificate in ${pod}-tls` : '';
+  return {
+    kind: 'failing',
+    message: `Waiting for the files of ${pod} in the Secret ${secrets.join(' or ')}${issued}.`,
+  };
 }
 
 /**
@@ -202,20 +276,19 @@ function isRefusal(step: Step, { replicas, wanted }: Facts): boolean {
 }
 
 function statusAfter(step: Step, round: Round, facts: Facts): Status {
-  const { set, status } = round;
+  const { set } = round;
   const state = step.kind === 'done' || step.kind === 'blocked' ? step.kind : 'waiting';
-  const observed = versionOf(set);
   return {
     state,
-    observed,
+    observed: versionOf(set),
     change: changeOf(set),
     message: step.message,
-    since: (state === status.state && observed === status.observed && status.since) || new Date().toISOString(),
     completed: state === 'done' ? String(set.metadata.generation) : '',
     held: facts.held.filter((uid) => step.kind !== 'release' || step.pod.uid !== uid).join(' '),
     refusals: JSON.stringify(refusalsOf(facts)),
     restore: isRestorePending(round) ? 'pending' : '',
     license: round.license.given,
+    applied: round.applied,
   };
 }
 
@@ -230,7 +303,13 @@ function isRestorePending({ settings, record, status, objects }: Round): boolean
   return status.restore === 'pending' && (first === undefined || containerOf(first, 'restore')?.ready !== true);
 }
 
-async function publish({ stored, record, objects, identities }: Round, status: Status): Promise<void> {
+/** Publishes an error that keeps the rollout from reading the release, or from taking its step. */
+async function publishError(set: StatefulSet, settings: Settings, message: string): Promise<void> {
+  const data = { state: 'blocked', message, observed: versionOf(set), change: changeOf(set), completed: '' };
+  await update('configmaps', (await openRecord(settings)).metadata, { data });
+}
+
+async function publish({ set, stored, record, objects, identities }: Round, status: Status): Promise<void> {
   const text = record && JSON.stringify(record);
   const data: Entries = { ...status, ...identities.access, ...(text !== null && { [RECORD_KEY]: text }) };
   let { metadata } = stored;
@@ -242,8 +321,9 @@ async function publish({ stored, record, objects, identities }: Round, status: S
   }
   if (Object.entries(data).some(([key, value]) => stored.data?.[key] !== value))
     await update('configmaps', metadata, { data });
-  await actions.annotatePods(objects, {
+  const annotations = {
     'hypersync/record': text === null ? '' : sha256(text),
     'hypersync/volumes': sha256(identities.version + status.restore).slice(0, 16),
-  });
+  };
+  await actions.annotatePods(objects, annotations, changeOf(set));
 }

@@ -1,6 +1,7 @@
 import type { Answer, Report } from '../src/members.ts';
 import type { Pod } from '../src/pods.ts';
 import { podNames, type Member } from '../src/record.ts';
+import type { Claim } from '../src/volumes.ts';
 
 export const ids = (count: number) => podNames('hs', count);
 export const membersOf = (count: number): Member[] =>
@@ -41,6 +42,7 @@ export function podsOf(count: number, all: Partial<Pod> = {}, each: Record<numbe
     uid: `uid-${i}`,
     answer: answer(name),
     isCurrent: true,
+    predatesChange: false,
     isTerminating: false,
     isReady: true,
     steadySeconds: 600,
@@ -55,3 +57,9 @@ export function podsOf(count: number, all: Partial<Pod> = {}, each: Record<numbe
     ...each[i],
   }));
 }
+
+export const claim = (name: string, storage: string, status: Partial<Claim['status']> = {}): Claim => ({
+  metadata: { name, uid: name },
+  spec: { storageClassName: 'standard', resources: { requests: { storage } } },
+  status: { phase: 'Bound', capacity: { storage }, ...status },
+});

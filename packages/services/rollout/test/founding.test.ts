@@ -2,14 +2,28 @@ import { expect, it } from 'vitest';
 import { nextRecord } from '../src/founding.ts';
 import type { Pod } from '../src/pods.ts';
 import type { ClusterRecord } from '../src/record.ts';
-import { answer, ids, membersOf, podsOf, SILENT } from './fixtures.ts';
+import { answer, ids, membersOf, OUTSIDE, podsOf, SILENT } from './fixtures.ts';
 
 const BLANK = { isReady: false, wasReady: false, wasBlank: true, answer: SILENT, node: 'not-started' } as const;
 const founded = { clusterId: 'ours', epoch: 4, mechanism: 'raft', members: membersOf(3) };
 const RECORD = { owner: 'first', founders: {}, founded, candidates: membersOf(3) };
 
-const next = (stored: ClusterRecord | null, pods: readonly Pod[], owner = 'first') =>
-  nextRecord(stored, { owner, pods, replicas: Math.max(3, pods.length), candidates: membersOf(3) });
+const next = (stored: ClusterRecord | null, pods: readonly Pod[], owner = 'first', changes = {}) => {
+  const facts = { owner, pods, replicas: Math.max(3, pods.length), candidates: membersOf(3) };
+  return nextRecord(stored, { ...facts, hasAdopted: false, mechanism: 'raft', ...changes });
+};
+
+it('gives all founders the same mechanism, which follows the values until one of them has started', () => {
+  const [founding, paxos] = [next(null, podsOf(3, BLANK)), { mechanism: 'paxos' }];
+  expect(next(founding, podsOf(3, BLANK), 'first', paxos)?.mechanism).toBe('paxos');
+  expect(next(founding, podsOf(3, BLANK, { 0: { answer: OUTSIDE } }), 'first', paxos)?.mechanism).toBe('raft');
+});
+
+it('keeps the members of the pods that a new StatefulSet adopts, even if none of them answers', () =>
+  expect(next(RECORD, podsOf(3, { isReady: false, answer: SILENT }), 'second', { hasAdopted: true })).toEqual({
+    ...RECORD,
+    owner: 'second',
+  }));
 
 it('lets the pods found a cluster only if all of them are blank', () => {
   expect(next(null, podsOf(3, BLANK))?.founders).toEqual({ 'hs-0': 'uid-0', 'hs-1': 'uid-1', 'hs-2': 'uid-2' });

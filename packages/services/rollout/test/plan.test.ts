@@ -6,7 +6,8 @@ import { ids, OUTSIDE, podsOf, SILENT } from './fixtures.ts';
 const settings = { name: 'hs', allowDowntime: false, minReadySeconds: 5 };
 const OLD = { isCurrent: false };
 const DOWN = { isReady: false, answer: SILENT, node: 'stopped' } as const;
-const BAD = { ...DOWN, isCurrent: true, wasReady: false, node: 'crashing', failure: 'it exits' } as const;
+const failure = { kind: 'blocked', message: 'it exits' } as const;
+const BAD = { ...DOWN, isCurrent: true, wasReady: false, node: 'crashing', failure } as const;
 
 /** Unless the changes say otherwise, every pod is a member, the ready ones are up, and the quorum is a majority. */
 function factsOf(
@@ -40,6 +41,8 @@ function factsOf(
     surplusSeconds: 0,
     refusal: null,
     license: null,
+    migration: null,
+    volumes: null,
     health: judged,
     ...changes,
   };
@@ -121,8 +124,44 @@ describe('a cluster whose feature version current nodes must raise first', () =>
 
 it('replaces a crashing pod once, so that its installation is checked', () => {
   expect(next(podsOf(3, {}, { 1: { ...BAD, wasReady: true } }))).toBe('delete hs-1');
-  expect(next(podsOf(3, {}, { 1: BAD }))).toBe('waiting');
+  expect(next(podsOf(3, {}, { 1: BAD }))).toBe('blocked');
 });
+
+it('is blocked by the first pod of a new cluster, and gives it a new start after each change', () => {
+  const first = (pod: Partial<Pod>) => next(podsOf(1, { ...BAD, ...pod }), { isNew: true }, { members: [] });
+  expect(first({})).toBe('blocked');
+  expect(first({ failure: { ...failure, kind: 'failing' } })).toBe('failing');
+  expect(first({ node: 'not-started', predatesChange: true })).toBe('delete hs-0');
+  expect(next(podsOf(3, {}, { 1: { ...BAD, node: 'running', predatesChange: true } }))).toBe('blocked');
+});
+
+describe('another mechanism', () => {
+  const asked = (refusal: { isLasting: boolean; isUnfit: boolean } | null = null) => ({
+    migration: { mechanism: 'paxos', refusal: refusal && { ...refusal, message: 'No.' } },
+  });
+  const UNFIT = asked({ isLasting: true, isUnfit: true });
+
+  it('is tried before any pod or member changes, once all members are up', () => {
+    expect(next(podsOf(3, OLD), asked())).toBe('migrate');
+    expect(next(podsOf(4), { ...asked(), wanted: 3 }, { minMembers: 4 })).toBe('migrate');
+    expect(next(podsOf(3, {}, { 1: DOWN }), asked())).toBe('waiting');
+  });
+
+  it('waits for the pods and the members that it needs, and is blocked if it still does not fit', () => {
+    expect(next(podsOf(3, OLD), UNFIT)).toBe('evict hs-2');
+    expect(next(podsOf(3, OLD, { 2: { isCurrent: true, steadySeconds: 1 } }), UNFIT)).toBe('waiting');
+    expect(next(podsOf(4, {}, { 3: { isReady: false, answer: OUTSIDE } }), UNFIT, { members: ids(3) })).toBe(
+      'add hs-3',
+    );
+    expect(next(podsOf(3), UNFIT)).toBe('blocked');
+  });
+
+  it('replaces no pod while it lacks consent, because the new tier may lack the running mechanism', () =>
+    expect(next(podsOf(3, OLD), asked({ isLasting: true, isUnfit: false }))).toBe('blocked'));
+});
+
+it('is done only when the volumes are as wanted', () =>
+  expect(next(podsOf(3), { volumes: { kind: 'blocked', message: 'It cannot grow.' } })).toBe('blocked'));
 
 describe('scaling', () => {
   const NEW = { isReady: false, answer: OUTSIDE, isCurrent: true };
@@ -140,7 +179,9 @@ describe('scaling', () => {
   it('removes surplus members one at a time, first those that are down, but none at zero replicas', () => {
     expect(next(podsOf(3), { replicas: 1 })).toBe('remove hs-2');
     expect(next(podsOf(3), {}, { members: ids(5) })).toBe('remove hs-3');
-    expect(next(podsOf(3), { replicas: 0 })).toBe('done');
+    expect(next(podsOf(3), { wanted: 0 })).toBe('scale 0');
+    expect(next(podsOf(3), { replicas: 0 })).toBe('waiting');
+    expect(next([], { replicas: 0 }, { members: ids(3) })).toBe('done');
   });
 
   it('restores the replicas if the members cannot be removed, and lowers them once they are', () => {

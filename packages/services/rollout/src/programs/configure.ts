@@ -11,7 +11,6 @@ import { ordinalOf, RECORD_KEY, sha256, type ClusterRecord, type Member } from '
 interface NodeValues {
   readonly name: string;
   readonly tier: string;
-  readonly mechanism: string;
   /** The domain of the pods' full DNS names. */
   readonly domain: string;
   readonly config: { readonly protocol?: { readonly config?: object }; readonly security?: object };
@@ -83,9 +82,9 @@ function peersOf({ founders, founded, candidates }: ClusterRecord, founds: boole
 }
 
 function configurationOf(record: ClusterRecord | null, founds: boolean): object {
-  const { config, mechanism, name, domain } = values;
+  const { config, name, domain } = values;
   const peers = record === null ? [] : peersOf(record, founds);
-  const type = record?.founded?.mechanism || mechanism || recommend(Math.max(1, peers.length));
+  const type = record?.founded?.mechanism || record?.mechanism || recommend(Math.max(1, peers.length));
   const files = { cert_file: 'node.crt', key_file: 'node.key', ca_file: 'ca.crt', signing_key_file: 'signing.key' };
   return {
     ...(process.env['CONSENSUS_ETCD_ADDRESS'] !== undefined && { etcd_advertised_address: `${pod}.${domain}:2379` }),

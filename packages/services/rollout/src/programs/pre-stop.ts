@@ -20,8 +20,8 @@ async function isNeeded(): Promise<boolean> {
   const set = await find<StatefulSet>('statefulsets', name);
   if (set === null || set.metadata.deletionTimestamp !== undefined || set.spec.replicas === 0) return false;
   const { data = {} } = (await find<DataObject>('configmaps', `${name}-cluster`)) ?? {};
-  const record = recordIn(data);
-  const isMember = record?.owner === set.metadata.uid && record.founded?.members.some(({ id }) => id === pod) === true;
+  // The record may still name an earlier StatefulSet, whose pods this one has adopted.
+  const isMember = recordIn(data)?.founded?.members.some(({ id }) => id === pod) === true;
   return (isMember && isBeyondReplicas(name, pod, set.spec.replicas)) || data['held']?.includes(uid) === true;
 }
 

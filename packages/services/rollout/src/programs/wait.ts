@@ -1,25 +1,57 @@
 /** @file The program of the Job through which Helm and Argo CD wait for a rollout: `node wait.mjs STATEFULSET`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpError, messageOf } from '../https.ts';
-import { find, type DataObject, type StatefulSet } from '../kubernetes.ts';
+import { find, type DataObject, type Metadata, type StatefulSet } from '../kubernetes.ts';
 import { versionOf, type Status } from '../record.ts';
 
-const BLOCKED_MS = 60_000;
+/** The exit code is undefined while the rollout continues. */
+interface Outcome {
+  readonly message: string;
+  readonly exitCode?: number;
+}
+
+interface Deployment {
+  readonly metadata: Metadata;
+  readonly status: {
+    readonly observedGeneration?: number;
+    readonly conditions?: readonly {
+      readonly type: string;
+      readonly status: string;
+      readonly message: string;
+      readonly lastTransitionTime: string;
+    }[];
+  };
+}
+
+/** The Job's `podFailurePolicy` starts no further pod after this exit code. */
+const BLOCKED = 69;
+/** A quota also refuses a pod briefly, while it still counts the pod's predecessor. */
+const REFUSED_MS = 60_000;
 const name = process.argv[2]!;
 
-/** Reads the rollout's status. The exit code is undefined while the rollout continues. */
-async function readStatus(): Promise<{ readonly message: string; readonly exitCode?: number }> {
+/** Returns why Kubernetes cannot run the rollout's own pod, which the rollout cannot report itself. */
+async function problemOfRollout(): Promise<string | undefined> {
+  const deployment = await find<Deployment>('deployments', `${name}-rollout`);
+  if (deployment === null || deployment.status.observedGeneration !== deployment.metadata.generation) return undefined;
+  return deployment.status.conditions?.find(({ type, status, lastTransitionTime }) =>
+    type === 'ReplicaFailure'
+      ? Date.now() - Date.parse(lastTransitionTime) > REFUSED_MS
+      : type === 'Progressing' && status === 'False',
+  )?.message;
+}
+
+async function readStatus(): Promise<Outcome> {
   const set = await find<StatefulSet>('statefulsets', name);
-  const status = (await find<DataObject>('configmaps', `${name}-cluster`))?.data as Status | undefined;
-  if (set === null || status?.observed !== versionOf(set))
-    return { message: `Waiting for deployment/${name}-rollout.` };
-  const { state, message, since } = status;
-  if (state === 'done') return { message, exitCode: 0 };
-  // The Job fails only under Helm, which deletes a failed Job with the next change. `kubectl apply` would leave it
-  // there.
-  const isFromHelm = set.metadata.annotations?.['meta.helm.sh/release-name'] !== undefined;
-  const hasFailed = isFromHelm && state === 'blocked' && Date.now() - Date.parse(since) > BLOCKED_MS;
-  return hasFailed ? { message, exitCode: 1 } : { message };
+  const stored = (await find<DataObject>('configmaps', `${name}-cluster`))?.data as Status | undefined;
+  const status = set !== null && stored?.observed === versionOf(set) ? stored : undefined;
+  if (status?.state === 'done') return { message: status.message, exitCode: 0 };
+  if (status?.state === 'blocked') return { message: `error: ${status.message}`, exitCode: BLOCKED };
+  const problem = await problemOfRollout();
+  if (problem === undefined) return { message: status?.message ?? `Waiting for deployment/${name}-rollout.` };
+  return {
+    message: `error: The pod of deployment/${name}-rollout does not become ready: ${problem}`,
+    exitCode: BLOCKED,
+  };
 }
 
 process.once('SIGTERM', () => process.exit(143));
