@@ -19,7 +19,7 @@ import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
 import { checkCallOptions, QUERY, RECEIPT } from './arguments/options.ts';
 import { checkBytes } from './arguments/request-shape.ts';
-import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
+import { checkConnectOptions, connectionFor, type CheckedOptions, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
 import { KeyValueStore } from './key-value-store.ts';
 import { checkTextKey, typedValueOf } from './keys.ts';
@@ -102,13 +102,13 @@ export class Client implements AsyncDisposable {
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
   readonly #dispatcher: Dispatcher;
-  readonly #options: ConnectOptions;
+  readonly #options: CheckedOptions;
   /** The leases of lock contenders that wait or are leaving. `close` revokes them. */
   readonly #idleLeases = new Set<number>();
   #closed: Promise<void> | undefined;
 
-  constructor(options: ConnectOptions) {
-    checkConnectOptions(options);
+  constructor(given: ConnectOptions) {
+    const options = checkConnectOptions(given);
     this.#options = options;
     const onProgress = (): void => {
       if (options.timeoutMs === undefined) this.#retrier.noteProgress();

@@ -3,6 +3,7 @@ import { codes, HyperSyncError, systemRandom } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { SessionToken } from '@hypersync/interface';
 import {
+  addressesIn,
   connectClient,
   followCredentialFiles,
   type ClientOptions,
@@ -15,7 +16,12 @@ import { ConfirmedConnection } from './trust/confirmed-connection.ts';
 import { Routes, type Connection } from './trust/routes.ts';
 
 /** The options of `connect`. */
-export type ConnectOptions = ClientOptions & {
+export type ConnectOptions = Omit<ClientOptions, 'addresses'> & {
+  /**
+   * `host:port` of the client service of one or more nodes, tried in this order. The default is the content of the file
+   * `addresses` in the directory `credentialFiles`.
+   */
+  readonly addresses?: readonly string[];
   /**
    * Deadline for a call, including retries, in ms. Without one, a call times out after 30 s in which no large request
    * or reply has made progress.
@@ -37,8 +43,11 @@ export type ConnectOptions = ClientOptions & {
   readonly session?: SessionToken;
 };
 
+/** The options once the addresses are known. */
+export type CheckedOptions = ConnectOptions & ClientOptions;
+
 const CONNECT: OptionRules<Omit<ConnectOptions, 'credentialSource'>> = {
-  addresses: 'array',
+  addresses: 'array?',
   credentials: 'any',
   credentialFiles: 'any',
   insecure: 'boolean?',
@@ -55,21 +64,27 @@ const CONNECT: OptionRules<Omit<ConnectOptions, 'credentialSource'>> = {
 /** The parts of `credentials` and of `credentialFiles`. The connection checks their values. */
 const PARTS: OptionRules<Credentials> = { ca: 'any', certificate: 'any', key: 'any' };
 
-/** Throws HS-1007 without a list of addresses, HS-2406 for an option that cannot be honored. */
-export function checkConnectOptions(options: ConnectOptions): void {
-  const addresses: unknown = options?.addresses;
+/**
+ * Returns the options with their addresses.
+ * @throws HS-1007 without a list of addresses, HS-2406 for an option that cannot be honored.
+ */
+export function checkConnectOptions(given: ConnectOptions): CheckedOptions {
+  const files = given?.credentialFiles;
+  const addresses: unknown = given?.addresses ?? (typeof files === 'string' ? addressesIn(files) : undefined);
   if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
     throw new HyperSyncError(codes.invalidConfiguration, 'addresses: the option must be an array of strings.', {
-      hint: "Pass the client_address of each node, as in connect({ addresses: ['10.0.0.1:7100'], credentials }).",
+      hint: "Pass the client_address of each node, as in connect({ addresses: ['10.0.0.1:7100'], credentials }), or a directory as credentialFiles that has the file addresses.",
     });
+  const options = { ...given, addresses };
   checkOptions('connect', options, CONNECT);
   for (const name of ['credentials', 'credentialFiles'] as const) {
     const parts = options[name];
     if (typeof parts === 'object') checkOptions('connect', { [name]: parts }, { [name]: PARTS });
   }
+  return options;
 }
 
-export function connectionFor(given: ConnectOptions): StoreConnection {
+export function connectionFor(given: CheckedOptions): StoreConnection {
   const { credentialFiles: files } = given;
   // A connection that is opened in the middle of a renewal needs the last valid files too.
   const options = files === undefined ? given : { ...given, credentialSource: followCredentialFiles(files) };

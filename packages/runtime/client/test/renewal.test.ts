@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -69,4 +69,49 @@ it('keeps the last valid files while a renewal is half done', async () => {
   expect(await client.status()).toMatchObject({ node: 'n1' });
   expect(() => connect(options)).toThrow('does not match');
   expect(() => connect({ ...options, credentialFiles: ofNewCa.client })).toThrow('holds the contents');
+});
+
+/** Returns a folder, and a function that replaces its files as the kubelet does in the volume of a Secret. */
+function secretVolume(): { readonly folder: string; readonly update: (files: Record<string, string>) => void } {
+  const folder = mkdtempSync(join(tmpdir(), 'client-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const name of ['addresses', 'ca.crt', 'client.crt', 'client.key', 'token'])
+    symlinkSync(`..data/${name}`, join(folder, name));
+  const update = (files: Record<string, string>): void => {
+    const version = mkdtempSync(join(folder, '..version'));
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(version, name), text);
+    symlinkSync(version, join(folder, '..next'));
+    renameSync(join(folder, '..next'), join(folder, '..data'));
+  };
+  return { folder, update };
+}
+
+it('needs only a mounted Secret, and follows it to a new key', async () => {
+  const addresses = `${(await serve(new FakeNode())).address},127.0.0.1:1\n`;
+  const { folder, update } = secretVolume();
+  const issue = (name: string): void => {
+    const { ca, certificate, key } = clientCredentials(name);
+    update({ addresses, 'ca.crt': ca, 'client.crt': certificate, 'client.key': key, token: 'unknown' });
+  };
+  expect(() => connect({ credentialFiles: folder })).toThrow('addresses');
+  issue('eye');
+  const client = connect({ credentialFiles: folder, faulty: 0 });
+  onTestFinished(() => client.close());
+  await expect(client.propose('a', 1)).rejects.toMatchObject({ code: 'HS-2211' });
+  issue('robot');
+  await vi.waitFor(() => client.propose('a', 1), 30_000);
+});
+
+it('uses the token of a Secret without a certificate, and follows it', async () => {
+  const { address } = await serve(new FakeNode());
+  const { folder, update } = secretVolume();
+  const issue = (token: string): void => update({ addresses: address, 'ca.crt': clientCredentials('eye').ca, token });
+  issue('');
+  expect(() => connect({ credentialFiles: folder })).toThrow('holds no token');
+  issue('revoked');
+  const client = connect({ credentialFiles: folder, faulty: 0 });
+  onTestFinished(() => client.close());
+  await expect(client.status()).rejects.toMatchObject({ code: 'HS-2210' });
+  issue('read-token\n');
+  await vi.waitFor(() => client.status(), 30_000);
 });

@@ -26,7 +26,7 @@ export {
   splitAddress,
 } from './primitives/address.ts';
 export { memberTlsOptions, tlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
-export { followCredentialFiles, isRereadable } from './tls/credential-source.ts';
+export { addressesIn, followCredentialFiles, isRereadable } from './tls/credential-source.ts';
 export { readClientCredentials, type Pem, type PemCredentials } from './tls/client-credentials.ts';
 export {
   findMisconfiguration,

@@ -53,8 +53,8 @@ export interface ClientOptions {
   readonly addresses: readonly string[];
   readonly credentials?: PemCredentials;
   /**
-   * In place of `credentials`: a directory with `ca.crt`, `client.crt` and `client.key`, or the path of each file. The
-   * client picks up renewed files by itself.
+   * In place of `credentials`: a directory with `ca.crt`, `client.crt` and `client.key`, or the path of each file. A
+   * directory may have `token` in place of the last two. The client picks up renewed files by itself.
    */
   readonly credentialFiles?: CredentialFiles;
   /** @internal Follows `credentialFiles` for all connections of one client. */

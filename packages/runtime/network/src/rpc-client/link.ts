@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import type { SecureContextOptions } from 'node:tls';
 import { codes, describeError, errorFrom, HyperSyncError, LIMITS, systemRandom } from '@hypersync/base';
 import type { ErrorCode, Random } from '@hypersync/base';
 import { parseAddress } from '../primitives/address.ts';
@@ -14,7 +13,7 @@ import {
 } from '../rpc/messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
-import type { CredentialSource } from '../tls/credential-source.ts';
+import type { CredentialSource, Presented } from '../tls/credential-source.ts';
 import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { RECEIPTS_HEADER, SAMPLE_MS } from '../rpc/progress.ts';
@@ -70,7 +69,7 @@ export class ClientLink {
   maxRequestBytes: number = UNDECLARED_REQUEST_BYTES;
   #liveness: Liveness | null = null;
   /** The credentials of the latest connection. */
-  #presented: SecureContextOptions | null = null;
+  #presented: Presented | null = null;
   #checkRenewalAt = 0;
   #probe: Dialled | null = null;
   #next = 0;
@@ -125,8 +124,8 @@ export class ClientLink {
     }
   }
 
-  #call(address: string, tls: SecureContextOptions | null): Dialled {
-    const { token } = this.#options;
+  #call(address: string, tls: Presented | null): Dialled {
+    const { token = tls?.token } = this.#options;
     const { host } = parseAddress(address);
     return dial({
       address,
@@ -218,10 +217,10 @@ export class ClientLink {
     else if (this.#time.monotonic() >= this.#checkRenewalAt) this.#probeRenewal();
   }
 
-  /** Returns the current credentials if their certificate differs from the connection's, and otherwise null. */
-  #renewal(): SecureContextOptions | null {
+  /** Returns the current credentials if their certificate or token is not the connection's, and otherwise null. */
+  #renewal(): Presented | null {
     const tls = this.#tls?.() ?? null;
-    return tls?.cert === this.#presented?.cert ? null : tls;
+    return tls?.cert === this.#presented?.cert && tls?.token === this.#presented?.token ? null : tls;
   }
 
   /**

@@ -1,17 +1,31 @@
 /** @file Follows a client's credential files, which are replaced while it runs. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { LIMITS, readUserText } from '@hypersync/base';
 import { readClientCredentials } from './client-credentials.ts';
 import { invalidCredentials } from './credential-file.ts';
 import { tlsOptions } from './credentials.ts';
 
-/** A directory with `ca.crt`, `client.crt` and `client.key`, or the path of each file. */
+/** A directory with `ca.crt`, `client.crt` and `client.key`, or with `ca.crt` and `token`; or the path of each file. */
 export type CredentialFiles = string | { readonly ca: string; readonly certificate?: string; readonly key?: string };
 
-/** Returns the TLS options for the next connection. */
-export type CredentialSource = () => SecureContextOptions;
+/** The TLS options of a connection, and the token of a directory that has one in place of a certificate. */
+export type Presented = SecureContextOptions & { readonly token?: string };
+
+/** Returns the credentials for the next connection. */
+export type CredentialSource = () => Presented;
+
+/** The text of each file, by its path. */
+type Texts = ReadonlyMap<string, string>;
+
+interface Paths {
+  readonly ca: string;
+  readonly certificate?: string;
+  readonly key?: string;
+  readonly token?: string;
+}
 
 /** Whether a path can be read again, which a pipe cannot. */
 export function isRereadable(path: string): boolean {
@@ -29,22 +43,19 @@ export function isRereadable(path: string): boolean {
  * @throws HS-1004 or HS-2202 if they are unreadable or invalid now.
  */
 export function followCredentialFiles(files: CredentialFiles): CredentialSource {
-  const paths = pathsOf(files);
-  const sources = { ca: paths[0]!, certificate: paths[1] ?? '', key: paths[2] ?? '' };
-  const read = (): readonly string[] => paths.map((path) => readUserText(path, LIMITS.certificateBundleBytes));
-  const parse = ([ca = '', certificate, key]: readonly string[]): SecureContextOptions => {
-    if (certificate === '')
-      throw invalidCredentials(`${sources.certificate} is empty.`, 'Issue the certificate again.');
-    return tlsOptions(readClientCredentials({ ca, certificate: certificate ?? '', key: key ?? '' }, sources));
-  };
+  const choose = pathsOf(files);
+  const read = (paths: Paths): Texts =>
+    new Map(Object.values(paths).map((path) => [path, readUserText(path, LIMITS.certificateBundleBytes)]));
 
-  let texts = read();
-  let options = parse(texts);
+  const first = choose();
+  let texts = read(first);
+  let options = parse(first, texts);
   return () => {
     try {
-      const present = paths.every(isRereadable) ? read() : texts;
-      if (present.some((text, i) => text !== texts[i])) {
-        const next = parse(present);
+      const paths = choose();
+      const present = Object.values(paths).every(isRereadable) ? read(paths) : texts;
+      if (!isDeepStrictEqual(present, texts)) {
+        const next = parse(paths, present);
         // OpenSSL refuses more than the checks do, such as a weak key.
         createSecureContext(next);
         options = next;
@@ -57,18 +68,48 @@ export function followCredentialFiles(files: CredentialFiles): CredentialSource 
   };
 }
 
-/** Returns the absolute paths of the CA and, if there is one, of the certificate and its key. */
-function pathsOf(files: CredentialFiles): readonly string[] {
-  const { ca, certificate, key } =
-    typeof files === 'string'
-      ? { ca: `${files}/ca.crt`, certificate: `${files}/client.crt`, key: `${files}/client.key` }
-      : { ...files };
-  return ((certificate ?? key) === undefined ? [ca] : [ca, certificate, key]).map((path) => {
-    // The value is never quoted, because it may be a key.
-    if (typeof path === 'string' && !path.includes('-----BEGIN')) return resolve(path);
-    throw invalidCredentials(
-      'credentialFiles lacks a path, or holds the contents of a file.',
-      'Pass a directory, or paths as { ca } or { ca, certificate, key }. Contents belong in credentials.',
-    );
-  });
+/**
+ * Returns the entries of the file `addresses` in a directory of credentials, or undefined if there is no such file.
+ * Commas or white space separate them.
+ */
+export function addressesIn(directory: string): readonly string[] | undefined {
+  const path = `${directory}/addresses`;
+  return existsSync(path) ? (readUserText(path, LIMITS.certificateBundleBytes).match(/[^\s,]+/g) ?? []) : undefined;
+}
+
+function parse(paths: Paths, texts: Texts): Presented {
+  const sources = { certificate: '', key: '', ...paths };
+  const [ca = '', certificate, key = ''] = [sources.ca, sources.certificate, sources.key].map((path) =>
+    texts.get(path),
+  );
+  if (certificate === '') throw invalidCredentials(`${sources.certificate} is empty.`, 'Issue the certificate again.');
+  const tls = tlsOptions(readClientCredentials({ ca, certificate: certificate ?? '', key }, sources));
+  if (paths.token === undefined) return tls;
+  const token = texts.get(paths.token)!.trim();
+  if (/^[!-~]+$/.test(token)) return { ...tls, token };
+  throw invalidCredentials(`${paths.token} holds no token.`, 'Put the token into that file, and nothing else.');
+}
+
+/** Returns a function that gives the absolute paths of the files to read now. */
+function pathsOf(files: CredentialFiles): () => Paths {
+  if (typeof files !== 'string') {
+    const { ca, certificate, key } = { ...files };
+    const paths = {
+      ca: absolute(ca),
+      ...((certificate ?? key) !== undefined && { certificate: absolute(certificate), key: absolute(key) }),
+    };
+    return () => paths;
+  }
+  const pathOf = (name: string): string => absolute(`${files}/${name}`);
+  const [ca, certificate, key, token] = [pathOf('ca.crt'), pathOf('client.crt'), pathOf('client.key'), pathOf('token')];
+  return () => ([certificate, key].some(existsSync) || !existsSync(token) ? { ca, certificate, key } : { ca, token });
+}
+
+function absolute(path: unknown): string {
+  // The value is never quoted, because it may be a key.
+  if (typeof path === 'string' && !path.includes('-----BEGIN')) return resolve(path);
+  throw invalidCredentials(
+    'credentialFiles lacks a path, or holds the contents of a file.',
+    'Pass a directory, or paths as { ca } or { ca, certificate, key }. Contents belong in credentials.',
+  );
 }
