@@ -1,6 +1,10 @@
 {{- include "hypersync.defaults" . -}}
 {{- if .Values.certManager.issuer.name }}
 {{- $name := include "hypersync.name" . }}
+{{- $services := concat (list (print $name "-client")) (ternary (list) (list (print $name "-peers")) .Values.service.enabled) }}
+{{- $marks := include "hypersync.commonMarks" . | fromJson }}
+{{- /* cert-manager refuses its own annotations in a template. */}}
+{{- range $key, $_ := $marks.annotations }}{{ if hasPrefix "cert-manager.io/" $key }}{{ $_ := unset $marks.annotations $key }}{{ end }}{{ end }}
 {{- range until (int .Values.replicas) }}
 {{- $pod := printf "%s-%d" $name . }}
 ---
@@ -10,11 +14,14 @@ kind: Certificate
 metadata: {{- include "hypersync.metadata" (dict "root" $ "name" $pod) }}
 spec:
   secretName: {{ $pod }}-tls
+  {{- if or $marks.labels $marks.annotations }}
+  secretTemplate: {{ toJson $marks }}
+  {{- end }}
   issuerRef: {{ toJson $.Values.certManager.issuer }}
   commonName: {{ $pod | quote }}
   dnsNames:
     - {{ $pod | quote }}
-    {{- range $host := list (printf "%s.%s-peers" $pod $name) (print $name "-client") }}
+    {{- range $host := prepend $services (printf "%s.%s-peers" $pod $name) }}
     - {{ $host | quote }}
     - {{ $host }}.{{ $.Release.Namespace }}
     - {{ $host }}.{{ $.Release.Namespace }}.svc

@@ -54,11 +54,15 @@ const namespace = () => accountFile("namespace");
 function call(method, resource, rest, body, type = "json") {
 	const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
 	if (!host || !port) throw new TypeError("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set.");
+	const place = typeof resource === "string" ? {
+		kind: resource,
+		namespace: namespace()
+	} : resource;
 	return requestJson({
 		method,
 		host,
 		port,
-		path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
+		path: `/${GROUPS[place.kind]}/namespaces/${place.namespace}/${place.kind}${rest}`,
 		ca: accountFile("ca.crt"),
 		checkServerIdentity: checkHostOrAddress,
 		headers: {

@@ -1,8 +1,10 @@
 /** @file Reads the pods' keys and certificates from their Secrets, and keeps the generated ones up to date. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { addressesOf, clientFiles, copyToNamespaces } from './clients.ts';
 import { accessList, Issuer, publicKeyInfo, renewAuthority, revokedIn, withoutMembers } from './issuer.ts';
-import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
-import { labelsOf, sha256, type Member, type Settings } from './record.ts';
+import { decodeSecret, find, namespace, type DataObject, type Entries } from './kubernetes.ts';
+import { openSecret, type OpenSecret } from './owned.ts';
+import { sha256, type Member, type Settings } from './record.ts';
 
 /** A pod's TLS files, in PEM. */
 export interface Credentials {
@@ -70,6 +72,7 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
   const license = encoded === null ? null : { secret: licenseSecret, bytes: Buffer.from(encoded, 'base64') };
   const issued = settings.usesCertManager ? await readIssued(pods) : {};
   const isProvided = !settings.mayGenerate || provided?.data?.[`${name}-0.node.yaml`] !== undefined;
+  if (isProvided) checkNoClients(settings);
   const { secret = {}, access = {} } = (isProvided ? null : await generate(settings, request, issued)) ?? {};
   const files = { ...(isProvided ? decodeSecret(provided) : secret), ...issued };
 
@@ -86,13 +89,13 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
       startDigest: sha256(Buffer.from(readAtStart, 'base64')),
     });
   }
-  const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
+  const generated = podsIn(secret);
   return { byPod, license, version: sha256(JSON.stringify(files) + (encoded ?? '')), generated, access };
 }
 
 /** Revokes and deletes the generated keys of these pods. */
 export async function revokeMembers(name: string, pods: readonly string[]): Promise<void> {
-  const members = await openSecret(name, 'members');
+  const members = await openSecret({ name }, 'members');
   await members.write(withoutMembers(members.present, pods));
 }
 
@@ -127,55 +130,63 @@ async function generate(
   settings: Settings,
   { wanted, pods, isFounded, copies }: IdentityRequest,
   issued: Entries,
-): Promise<{ readonly secret: Entries; readonly access: Entries } | null> {
+): Promise<Generated | null> {
   const { name } = settings;
   if (isFounded && (await findSecret(`${name}-members`)) === null) return null;
+  // All are opened first, so that nothing is issued or revoked if one belongs to somebody else.
+  const members = await openSecret(settings, 'members');
+  const stored = await openSecret(settings, 'authority');
+  const secrets = new Map<string, OpenSecret>();
+  for (const client of Object.keys(settings.clients))
+    secrets.set(client, await openSecret(settings, `client-${client}`, settings.secrets?.clients[client]));
+
   const now = Date.now();
-  const stored = await openSecret(name, 'authority');
   const authority = { ...stored.present, ...renewAuthority(stored.present, now) };
   await stored.write(authority);
   const issuer = new Issuer(authority, settings, now);
-  const ca = issued[`${name}-0.ca.crt`] ?? authority['tls.crt']!;
-
-  const members = await openSecret(name, 'members');
   const revoked = revokedIn(members.present, ...copies);
-  const [secrets, clients] = [new Map<string, OpenSecret>(), new Map<string, Entries>()];
-  for (const [client, role] of Object.entries(settings.clients)) {
-    const own = await openSecret(name, `client-${client}`);
-    secrets.set(client, own);
-    clients.set(client, issuer.client(client, role, own.present, revoked));
-  }
+  const clients = new Map<string, Entries>();
+  for (const [client, { present }] of secrets)
+    clients.set(client, issuer.client(client, settings.clients[client]!, present, revoked));
   const access = accessList(clients, members.present, ...copies);
-  for (const [client, { present, write }] of secrets) await write({ ...present, ...clients.get(client), 'ca.crt': ca });
 
   const secret = { ...members.present, ...access };
   for (const pod of pods)
     if (wanted.includes(pod) || `${pod}.signing.key` in secret)
       Object.assign(secret, issuer.member(pod, namespace(), secret));
+
+  const ca = issued[`${name}-0.ca.crt`] ?? authority['tls.crt']!;
+  const addresses = addressesOf(settings, namespace(), podsIn(secret));
+  const contents = new Map<string, Entries>();
+  for (const [client, { present, write }] of secrets) {
+    contents.set(client, clientFiles({ ...present, ...clients.get(client), 'ca.crt': ca }, addresses));
+    await write(contents.get(client)!);
+  }
   await members.write(secret);
+  await copyToNamespaces(settings, contents);
   return { secret, access };
 }
 
-interface OpenSecret {
-  readonly present: Entries;
-  /** Replaces the content. A concurrent change makes it fail. */
-  readonly write: (wanted: Entries) => Promise<void>;
+interface Generated {
+  /** The content of the members' Secret. */
+  readonly secret: Entries;
+  readonly access: Entries;
 }
 
-/** Reads the Secret `<name>-<suffix>`, which it creates if necessary. */
-async function openSecret(name: string, suffix: string): Promise<OpenSecret> {
-  const secret = await ensure('secrets', `${name}-${suffix}`, labelsOf(name));
-  if (secret.metadata.labels?.['app.kubernetes.io/name'] !== 'hypersync')
-    throw new HyperSyncError(
-      codes.invalidConfiguration,
-      `The Secret ${name}-${suffix} belongs to another application. Set fullnameOverride.`,
-    );
-  const present = decodeSecret(secret);
-  const write = async (wanted: Entries): Promise<void> => {
-    const changes = Object.keys({ ...present, ...wanted })
-      .filter((key) => present[key] !== wanted[key])
-      .map((key) => [key, wanted[key] === undefined ? null : Buffer.from(wanted[key]).toString('base64')]);
-    if (changes.length > 0) await update('secrets', secret.metadata, { data: Object.fromEntries(changes) });
-  };
-  return { present, write };
+/** Returns the pods that have keys in the members' Secret. */
+function podsIn(secret: Entries): readonly string[] {
+  return Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
+}
+
+/**
+ * Refuses clients that the operator's own identities would leave without a Secret. Without a cluster to ask, the chart
+ * cannot tell whether the Secret of the default name exists.
+ */
+function checkNoClients({ identitiesSecret, secrets }: Settings): void {
+  const [client] = Object.keys(secrets?.clients ?? {});
+  if (client === undefined) return;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The Secret ${identitiesSecret} has your own identities, so the chart cannot issue the client ${client}. Remove it from the value clients.`,
+  );
 }

@@ -56,13 +56,15 @@ const GROUPS = {
  * The annotations of the objects that the rollout creates. Without them, Argo CD would delete an object that has the
  * release's labels but is not in the chart.
  */
-const NOT_PRUNED = {
+export const NOT_PRUNED: Entries = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
 };
 
 type Changes = Partial<Record<'metadata' | 'spec' | 'data', object>>;
-type Resource = keyof typeof GROUPS;
+type Kind = keyof typeof GROUPS;
+/** A kind of object in this pod's namespace, or in the given one. */
+type Resource = Kind | { readonly kind: Kind; readonly namespace: string };
 
 /** Reads a file of the service account. The kubelet rotates the token, so nothing is cached. */
 const accountFile = (name: string): string => readFileSync(`${ACCOUNT}/${name}`, 'utf8').trim();
@@ -78,11 +80,12 @@ export function call<T>(method: string, resource: Resource, rest: string, body?:
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
   // Without this check, Node.js would send the request to localhost.
   if (!host || !port) throw new TypeError('KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set.');
+  const place = typeof resource === 'string' ? { kind: resource, namespace: namespace() } : resource;
   const options = {
     method,
     host,
     port,
-    path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
+    path: `/${GROUPS[place.kind]}/namespaces/${place.namespace}/${place.kind}${rest}`,
     ca: accountFile('ca.crt'),
     checkServerIdentity: checkHostOrAddress,
     headers: {
@@ -136,14 +139,21 @@ export async function disown(resource: Resource, { metadata }: { readonly metada
  * Returns an object, and first creates it empty if it does not exist. It uses an apply patch, because the right to POST
  * cannot be limited to one name.
  */
-export async function ensure(resource: 'configmaps' | 'secrets', name: string, labels: Entries): Promise<DataObject> {
+export async function ensure(
+  resource: 'configmaps' | 'secrets',
+  name: string,
+  labels: Entries,
+  annotations: Entries = {},
+): Promise<DataObject> {
   const empty = {
     apiVersion: 'v1',
     kind: resource === 'secrets' ? 'Secret' : 'ConfigMap',
-    metadata: { name, labels, annotations: NOT_PRUNED },
+    metadata: { name, labels, annotations: { ...NOT_PRUNED, ...annotations } },
   };
+  // If two releases create the same object at once, their different managers make the second fail with a conflict.
+  const manager = `${MANAGER}-${labels['app.kubernetes.io/instance']}`;
   const found = await find<DataObject>(resource, name);
-  return found ?? call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, empty, 'apply-patch+yaml');
+  return found ?? call('PATCH', resource, `/${name}?fieldManager=${manager}`, empty, 'apply-patch+yaml');
 }
 
 /** Returns a Secret's data as text. A missing Secret has none. */
