@@ -1,45 +1,54 @@
-# The image built from deployment/container with your vendor's installer. If your registry requires authentication,
-# set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret. A parent chart's global.imageRegistry and
-# global.imagePullSecrets apply too.
-image: { repository: hypersync, tag: "0.6.0", digest: "", pullPolicy: IfNotPresent, pullSecret: "" }
+image:
+  # The image that you built from `deployment/container` with your vendor's installer. If it names no host, a parent
+  # chart's `global.imageRegistry` applies.
+  repository: hypersync
+  # The image's tag, or `TAG@sha256:...` to pin it.
+  tag: "0.6.0"
+  # `sha256:...` pins the image of every container, and takes the place of the tag.
+  digest: ""
+  # `Always`, `IfNotPresent` or `Never`.
+  pullPolicy: IfNotPresent
+  # A Secret of the type `kubernetes.io/dockerconfigjson`. A parent chart's `global.imagePullSecrets` apply too.
+  pullSecret: ""
 
 # The name of the StatefulSet, with which all other names start. The default is the release's name. The members are
 # named after it, so it cannot change later.
 fullnameOverride: ""
 
-# The number of members. The rollout scales the cluster and the StatefulSet to it. CORE needs four for a total order,
-# and three are enough for raft in the other tiers. Zero stops the cluster, and keeps its members and volumes.
+# The number of members. CORE needs four for a total order, and three are enough for raft in the other tiers. Zero stops
+# the cluster, and keeps its members and volumes.
 replicas: 4
 
-# The tier to install on each node. Another tier keeps the release, and a new revision number upgrades to the newest one.
+# The tier to install on each node. A change keeps the release.
 tier: CORE
+# A new number upgrades the pods to the newest release.
 revision: 1
-
-# release is the number or the quoted name of the release that every pod installs. Without it, each revision installs
-# the release that the channel has at that time. An empty channel means stable. With both, the pods install the release,
-# and their installations follow the channel instead of being pinned.
+# The number or the quoted name of the release that every pod installs. Without it, each revision installs the release
+# that the channel has at that time.
 release: ""
+# The channel that the installations follow. The default is `stable`, unless `release` pins them.
 channel: ""
-
-# Set to true to allow a change that removes plugins, such as a smaller tier. The running mechanism is never removed.
+# Allows a change that removes plugins, such as a smaller tier. The running mechanism is never removed.
 allowLoss: false
 
-# The license, as in --set-file license=license.jwt, or the name of a Secret with license.jwt. CORE needs neither.
-# A new license restarts no pod, and the vendor's renewals arrive by themselves.
+# The license, as in `--set-file license=license.jwt`. Every tier but CORE needs one. A new license restarts no pod, and
+# the vendor's renewals arrive by themselves.
 license: ""
+# In place of `license`, a Secret with the key `license.jwt`.
 licenseSecret: ""
 
-# Where the pods get their packages, if not straight from the vendor.
 install:
-  # The URL of a mirror, and a Secret whose key token holds your account there.
+  # The URL of a mirror from which the pods install. The default is the vendor's registry.
   registry: ""
+  # A Secret whose key `token` holds your account at the mirror.
   tokenSecret: ""
-  # If the proxy needs a password, set HTTPS_PROXY from a Secret in extraEnv instead.
+  # The URL of a proxy. If it needs a password, set `HTTPS_PROXY` from a Secret in `extraEnv` instead.
   proxy: ""
+  # The hosts to reach without the proxy, separated by commas.
   noProxy: ""
   # Further CA certificates as PEM, for the registry, the proxy and the bucket of the backups.
   ca: ""
-  # The path of an offline bundle, in the image or in one of extraVolumeMounts.
+  # The path of an offline bundle, in the image or in one of `extraVolumeMounts`.
   offline: ""
 
 # The cluster's mechanism. The rollout migrates a cluster that runs another one. If this is empty, an existing cluster
@@ -48,115 +57,160 @@ install:
 mechanism: ""
 # If a migration would lose a guarantee or data, repeat the name of the new mechanism here to accept that.
 allowWeaker: ""
-# Further settings under consensus in node.yaml, such as { log_level: debug, state: { quota: 4GiB } }.
+# Further settings under `consensus` in `node.yaml`, such as `{ log_level: debug, state: { quota: 4GiB } }`.
 config: {}
-# The access policy, as in --set-file policy=policy.yaml. It must have the key unlisted.
+# The access policy, as in `--set-file policy=policy.yaml`. It must have the key `unlisted`.
 policy: ""
-# Other files to put beside node.yaml, by name. They are stored in a ConfigMap, so mount secret ones in extraVolumes.
+# Other files to put beside `node.yaml`, by name. They are stored in a ConfigMap, so mount secret ones in `extraVolumes`.
 files: {}
-# The etcd v3 API, on port 2379.
-etcd: { enabled: false }
+etcd:
+  # Serves the etcd v3 API on port 2379.
+  enabled: false
 
-# Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin,
-# and none revokes the client. In place of the role, { role, namespaces, labels, annotations } also copies the Secret to
-# those namespaces, and adds that metadata.
+# The role of each client: `read`, `write` or `admin`, or `none` to revoke it. A client gets a certificate and a token in
+# the Secret `<name>-client-<client>`. In place of the role, `{ role, namespaces, labels, annotations }` also copies the
+# Secret to those namespaces, and adds that metadata.
 clients: { admin: admin }
-# The generated certificates. dnsNames are further DNS names or IP addresses of the nodes, such as a load balancer's.
-certificates: { lifetime: 365d, dnsNames: [] }
-# The default is cluster.local.
+certificates:
+  # How long the generated certificates are valid. The rollout renews them after a third of that time.
+  lifetime: 365d
+  # Further DNS names or IP addresses of the nodes, such as a load balancer's.
+  dnsNames: []
+# The DNS domain of the Kubernetes cluster. The default is `certManager.clusterDomain`.
 clusterDomain: ""
 
-# A Secret with your own identities: api.tokens and each pod's files under the keys <pod>.<file>. It takes the place of
-# config, clients and certificates. Under the default name it is optional, and under any other required.
+# A Secret with your own identities: `api.tokens`, and each pod's files under the keys `<pod>.<file>`. It takes the place
+# of `config`, `clients` and `certificates`. Under the default name it is optional, and under any other required.
 identitiesSecret: hypersync-identities
 
-# Set issuer.name to have cert-manager issue and renew each pod's certificate.
 certManager:
-  issuer: { name: "", kind: Issuer, group: cert-manager.io }
+  issuer:
+    # The issuer with which cert-manager issues and renews each pod's certificate. Without it, cert-manager is not used.
+    name: ""
+    # The issuer's kind, such as `ClusterIssuer`.
+    kind: Issuer
+    # The issuer's API group.
+    group: cert-manager.io
   # Adds the HyperSync URI to each certificate. Set to false if the issuer allows only DNS names.
   uri: true
+  # How long these certificates are valid, in hours.
   duration: 2160h
+  # Applies if `clusterDomain` is empty, also without cert-manager.
   clusterDomain: cluster.local
 
 rollout:
-  # If false, the chart runs no rollout pod and needs no Role. You then provide identitiesSecret and change the members
-  # yourself, and only deploy.sh and rollback.sh replace pods. Nothing then records that the cluster was founded.
+  # If false, the chart runs no rollout pod and needs no Role. You then provide `identitiesSecret` and change the members
+  # yourself, and only `deploy.sh` and `rollback.sh` replace pods. Nothing then records that the cluster was founded.
   job: true
   # If false, no ready pod is evicted while the quorum depends on every member, as with one or two. Nor is one
   # replaced in a cluster whose feature version the nodes must raise before they serve.
   allowDowntime: false
   # How long a replaced pod must be ready before the next one is replaced.
   minReadySeconds: 5
+  # The resources of the rollout's pod, of its Job and of `helm test`.
   resources:
     requests: { cpu: 10m, memory: 96Mi }
     limits: { cpu: 500m, memory: 192Mi }
 
 backups:
-  # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or a folder in extraVolumeMounts. Without it, no backups are taken.
+  # `s3://BUCKET/PREFIX`, `azure://CONTAINER/PREFIX` or a folder in `extraVolumeMounts`. Without it, no backups are taken.
   # A new cluster starts from the newest backup there, and starts empty only if there is none.
   to: ""
+  # The time between two backups, such as `30m`, `6h` or `1d`, or `off`.
   every: 1d
-  # A time of day in UTC, such as "02:30", from which the intervals count.
+  # A time of day in UTC, such as `"02:30"`, from which the intervals count.
   at: ""
+  # The number of backups to keep.
   keep: 7
-  # Personal data needs a backup of its data keys. These are paths in extraVolumeMounts: the file with its passphrase,
-  # and a folder for it, which is needed only if `to` is a bucket.
+  # Personal data needs a backup of its data keys. This is the file with its passphrase, in `extraVolumeMounts`.
   passphraseFile: ""
+  # A folder in `extraVolumeMounts` for the backup of the data keys. It is needed only if `to` is a bucket.
   keysTo: ""
-  # A bucket needs an https:// endpoint. The Secret has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or
-  # AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_KEY. Without a Secret, the pods use the identity of their service account.
+  # The bucket's endpoint, as an `https://` URL.
   endpoint: ""
+  # The bucket's region.
   region: ""
+  # A Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or `AZURE_STORAGE_ACCOUNT` and `AZURE_STORAGE_KEY`.
+  # Without it, the pods use the identity of their service account.
   credentialsSecret: ""
-  # A backup for a bucket is first written to the pod's ephemeral storage, and fails if it exceeds a limit that is set
-  # here. To write it to another volume, give that the name backup-staging in extraVolumes.
+  # The resources of the containers that take and restore backups. A backup for a bucket is first written to the pod's
+  # ephemeral storage, and fails if it exceeds a limit that is set here. To write it to another volume, give that the
+  # name `backup-staging` in `extraVolumes`.
   resources:
     requests: { cpu: 10m, memory: 32Mi }
     limits: { cpu: "1", memory: 512Mi }
 
-# The backup from which a new cluster starts. It is never restored into a cluster that exists.
 restore:
-  # The default is the newest backup. Give a name that hypersync backups list shows, or none to start empty.
+  # The backup from which a new cluster starts. The default is the newest. Give a name that `hypersync backups list`
+  # shows, or `none` to start empty. A backup is never restored into a cluster that exists.
   backup: ""
-  # The default is backups.to. A bucket takes the endpoint, the region and the credentials from there.
+  # Where that backup is. The default is `backups.to`. A bucket takes its endpoint, region and credentials from `backups`.
   from: ""
-  # Further arguments of hypersync backups restore.
+  # Further arguments of `hypersync backups restore`.
   args: [--exact]
 
-# The Service <name>-client, which leads to the ready pods.
-service: { enabled: true, type: ClusterIP, annotations: {}, loadBalancerSourceRanges: [] }
+service:
+  # Creates the Service `<name>-client`, which leads to the ready pods.
+  enabled: true
+  # `ClusterIP`, `NodePort` or `LoadBalancer`.
+  type: ClusterIP
+  # The Service's annotations.
+  annotations: {}
+  # The address ranges that may use a `LoadBalancer`.
+  loadBalancerSourceRanges: []
 
-# For the Prometheus Operator. With identitiesSecret, name a Secret that has ca.crt and a token with the read role.
-podMonitor: { enabled: false, interval: 30s, labels: {}, credentialsSecret: "" }
-
-# The alert rules, for the Prometheus Operator.
-prometheusRule: { enabled: false, labels: {} }
-# The dashboard, in a ConfigMap for Grafana's sidecar.
-grafanaDashboard: { enabled: false, labels: {}, annotations: {} }
-
-# Only members reach port 7000. clients and monitors are NetworkPolicy peers; monitors reach only the REST API.
-networkPolicy:
+podMonitor:
+  # Creates a PodMonitor, with which the Prometheus Operator scrapes the members, and the client `metrics` for it.
   enabled: false
+  # The time between two scrapes.
+  interval: 30s
+  # The labels by which your Prometheus selects PodMonitors.
+  labels: {}
+  # A Secret with `ca.crt` and a `token` that has the read role. It is needed with your own `identitiesSecret`.
+  credentialsSecret: ""
+prometheusRule:
+  # Creates a PrometheusRule with the alerts for this cluster. They need `podMonitor`, or a scrape job of your own with
+  # the labels `job="hypersync"` and `cluster="<namespace>/<name>"`.
+  enabled: false
+  # The labels by which your Prometheus selects PrometheusRules.
+  labels: {}
+grafanaDashboard:
+  # Creates a ConfigMap with the dashboard of this cluster, for Grafana's sidecar.
+  enabled: false
+  # The ConfigMap's labels. It has `grafana_dashboard: "1"` unless you give that label another value.
+  labels: {}
+  # The ConfigMap's annotations, such as the one that names a folder in Grafana.
+  annotations: {}
+
+networkPolicy:
+  # Restricts the members' ingress. Only members then reach port 7000.
+  enabled: false
+  # The NetworkPolicy peers that reach the clients' ports. The default is every pod of the namespace.
   clients: [{ podSelector: {} }]
+  # The NetworkPolicy peers that reach only the REST API, such as Prometheus.
   monitors: []
 
 # Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices.
 endpointSlices: false
 
-# The two volumes of each member. The rollout expands the volumes when their size is raised here.
 storage:
+  # The size of each member's volume for the installation. The rollout expands the volumes when it is raised.
   installation: 1Gi
+  # The size of each member's volume for the data. The rollout expands the volumes when it is raised.
   data: 8Gi
   # The StorageClass of both volumes, unless one has its own. If it is empty, the cluster's default applies.
   className: ""
+  # The StorageClass of the installation's volume.
   installationClassName: ""
+  # The StorageClass of the data's volume.
   dataClassName: ""
 
+# The resources of each node, and of the container that installs it.
 resources:
   requests: { cpu: 500m, memory: 512Mi }
   limits: { memory: 1Gi }
 
-# These apply to every pod and container. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+# The security context of every pod. On OpenShift, set `runAsUser`, `runAsGroup` and `fsGroup` to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001
@@ -164,31 +218,45 @@ podSecurityContext:
   fsGroup: 10001
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
+# The security context of every container.
 securityContext:
   readOnlyRootFilesystem: true
   allowPrivilegeEscalation: false
   capabilities: { drop: [ALL] }
+# The node selector of every pod.
 nodeSelector: {}
+# The tolerations of every pod.
 tolerations: []
+# The PriorityClass of every pod.
 priorityClassName: ""
 
-# These apply to the members. They prefer separate machines unless affinity has a podAntiAffinity, and a constraint
-# without a labelSelector gets theirs.
+# The members' affinity. They prefer separate machines unless it has a `podAntiAffinity`. Its `nodeAffinity` applies to
+# every pod.
 affinity: {}
+# The members' spread. A constraint without a `labelSelector` gets theirs.
 topologySpreadConstraints: []
+# Further labels of the members' pods.
 podLabels: {}
+# Further annotations of the members' pods.
 podAnnotations: {}
-# With a name, the members use that existing account.
-serviceAccount: { name: "", annotations: {} }
-# After kubectl scale lowers the number, a pod waits at most this long to be removed from the cluster.
+serviceAccount:
+  # An existing account for the members. Without it, the chart creates one.
+  name: ""
+  # The annotations of the account that the chart creates, such as a cloud role for the backups.
+  annotations: {}
+# After `kubectl scale` lowers the number, a pod waits at most this long to be removed from the cluster.
 terminationGracePeriodSeconds: 300
 
-# These apply to every object of the chart.
+# Labels for every object of the chart. An object keeps its own `app.kubernetes.io/name` and `app.kubernetes.io/instance`.
 commonLabels: {}
+# Annotations for every object of the chart.
 commonAnnotations: {}
 
-# These apply to the containers install, node, backups and restore.
+# Variables for the containers that run the installer or the runtime. An entry replaces the chart's of the same name.
 extraEnv: []
+# Sources of further variables for those containers.
 extraEnvFrom: []
+# Further mounts of those containers.
 extraVolumeMounts: []
+# Further volumes of the members' pods.
 extraVolumes: []

@@ -1,5 +1,6 @@
 # Alerting rules for the metrics that nodes, forges and agents export at /metrics. Each description gives the impact and a first step.
 # increase() extrapolates a little, so "more than 5" is written > 5.5.
+# If one job scrapes several clusters, add a "cluster" label to their targets. chart.ts adapts these rules for the Helm chart.
 # promtool check rules alerts.yaml; promtool test rules alerts*.test.yaml
 groups:
   - name: hypersync-cluster
@@ -11,6 +12,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: "The process has stopped or is unreachable. The cluster stays available while a quorum remains. Check the node's log and restart it; it recovers from its data directory."
+
+      # Service discovery drops the target of a pod that is gone, so its series end and "up" never becomes 0. This rule
+      # therefore remembers each cluster for a week. Silence it for a cluster that you have removed.
+      - alert: HyperSyncClusterDown
+        expr: >-
+          group by (job, cluster, namespace) (last_over_time(up{job="hypersync"}[7d]))
+          unless group by (job, cluster, namespace) (up{job="hypersync"} == 1)
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member of {{ or $labels.cluster $labels.job }} answers"
+          description: "The cluster is down, or Prometheus cannot scrape it, so no other alert can report on it. Check that its pods or hosts run, and then the targets of Prometheus."
+
+      - alert: HyperSyncMembersMissing
+        expr: >-
+          max by (job, cluster, namespace) (hypersync_members)
+          - count by (job, cluster, namespace) (up{job="hypersync"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus has no target for {{ $value }} of the members of {{ or $labels.cluster $labels.job }}"
+          description: "A pod is gone or cannot be scheduled, or a host is not among the targets. hypersync status names the members that are down."
 
       - alert: HyperSyncNoQuorum
         expr: hypersync_quorum_failure_tolerance < 0
@@ -40,7 +63,7 @@ groups:
       - alert: HyperSyncLeaderChangesOften
         expr: >-
           increase(hypersync_leader_changes_total[15m]) > 5.5
-          unless on (job, instance) last_over_time(hypersync_node_info{mechanism=~"simple-bft|proof-of-stake|tendermint|hotstuff"}[15m])
+          unless on (job, cluster, namespace, instance) last_over_time(hypersync_node_info{mechanism=~"simple-bft|proof-of-stake|tendermint|hotstuff"}[15m])
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -61,7 +84,7 @@ groups:
       - alert: HyperSyncCommitsSlow
         expr: >-
           histogram_quantile(0.99, rate(hypersync_commit_duration_seconds_bucket[5m])) > 1
-          unless on (job, instance) hypersync_node_info{mechanism="proof-of-stake"}
+          unless on (job, cluster, namespace, instance) hypersync_node_info{mechanism="proof-of-stake"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -295,9 +318,8 @@ groups:
           summary: "The license of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "The running cluster is not affected. After the grace period, it can no longer grow or upgrade. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
 
-      # If one job scrapes several clusters, add a "cluster" label to their targets.
       - alert: HyperSyncReleasesDiffer
-        expr: count by (job, cluster) (count by (job, cluster, release) (hypersync_generation_info)) > 1
+        expr: count by (job, cluster, namespace) (count by (job, cluster, namespace, release) (hypersync_generation_info)) > 1
         for: 1d
         labels: { severity: info }
         annotations:
@@ -322,6 +344,17 @@ groups:
         annotations:
           summary: "The environment {{ $labels.environment }} has no leader"
           description: "Deploys are refused, and running containers are not affected. Check that an agent runs and can reach the forge or the cluster."
+
+      # Like HyperSyncClusterDown, this rule remembers each environment for a week.
+      - alert: HyperSyncFederationDown
+        expr: >-
+          group by (environment) (last_over_time(hypersync_federation_has_leader[7d]))
+          unless group by (environment) (hypersync_federation_has_leader)
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "Nothing reports on the environment {{ $labels.environment }}"
+          description: "Its forge is down, or Prometheus cannot scrape it, so a lost leader would go unnoticed. Check the forge, and then the targets of Prometheus."
 
       - alert: HyperSyncFederationLeaderChanges
         expr: increase(hypersync_federation_leader_changes_total[15m]) > 3.5

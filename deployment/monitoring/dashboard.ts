@@ -9,7 +9,7 @@ const NODE = '{{instance}}';
 const TO_PEER = '{{instance}} to {{peer}}';
 const DAY = 86_400;
 
-const of = (metric: string): string => `${metric}{instance=~"$instance"}`;
+const of = (metric: string): string => `${metric}{cluster=~"$cluster",instance=~"$instance"}`;
 const rate = (metric: string): string => `rate(${of(metric)}[$__rate_interval])`;
 const increase = (metric: string): string => `increase(${of(metric)}[$__rate_interval])`;
 const quantiles = (histogram: string): readonly Query[] => [
@@ -247,6 +247,21 @@ const EPOCHS: Json<Grafana.AnnotationQuery> & { expr: string; titleFormat: strin
   iconColor: 'blue',
 };
 
+/** A variable that selects values of a label. "All" also matches series without that label. */
+const choiceOf = (name: string, label: string, selector: string): Json<Grafana.VariableModel> => ({
+  name,
+  label,
+  type: 'query',
+  datasource: DATASOURCE,
+  query: { query: `label_values(${selector}, ${name})`, refId: name },
+  refresh: 2,
+  includeAll: true,
+  multi: true,
+  allValue: '.*',
+  current: { text: 'All', value: '$__all' },
+  sort: 1,
+});
+
 export const dashboard: Json<Grafana.Dashboard> = {
   title: 'HyperSync',
   uid: 'hypersync',
@@ -263,19 +278,8 @@ export const dashboard: Json<Grafana.Dashboard> = {
   templating: {
     list: [
       { name: 'datasource', label: 'Data source', type: 'datasource', query: 'prometheus', refresh: 1, hide: 0 },
-      {
-        name: 'instance',
-        label: 'Node',
-        type: 'query',
-        datasource: DATASOURCE,
-        query: { query: 'label_values(hypersync_generation_info, instance)', refId: 'instance' },
-        refresh: 2,
-        includeAll: true,
-        multi: true,
-        allValue: '.*',
-        current: { text: 'All', value: '$__all' },
-        sort: 1,
-      },
+      choiceOf('cluster', 'Cluster', 'hypersync_generation_info'),
+      choiceOf('instance', 'Node', 'hypersync_generation_info{cluster=~"$cluster"}'),
     ],
   },
   links: [],

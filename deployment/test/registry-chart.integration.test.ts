@@ -37,6 +37,12 @@ describe("the registry's chart", () => {
     expect(spec.template.spec.serviceAccountName).toBe('reader');
   });
 
+  it('pins its image by a digest', () => {
+    const digest = `sha256:${'a'.repeat(64)}`;
+    const { stdout } = render({ image: { ...REGISTRY_VALUES.image, digest } });
+    expect(stdout).toContain(`image: "${REGISTRY_VALUES.image.repository}@${digest}"`);
+  });
+
   it.each([
     [{ tree: '/srv/tree' }, 'tree'],
     [{ storeSecret: '' }, 'storeSecret'],

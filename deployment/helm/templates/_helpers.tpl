@@ -46,10 +46,20 @@
 {{- dict "app.kubernetes.io/name" (index . 1) "app.kubernetes.io/instance" (include "hypersync.name" (index . 0)) | toJson }}
 {{- end }}
 
-{{/* Takes a dict: root, and optionally name, app, labels and annotations. A pod's template has no name. */}}
+{{/*
+Takes a dict: root, and optionally name, app, labels and annotations. A pod's template has no name. It gets no label
+that describes the chart, because a new version of the chart would then replace the pods.
+*/}}
 {{- define "hypersync.metadata" -}}
 {{- $own := include "hypersync.selector" (list .root (.app | default "hypersync")) | fromJson }}
 {{- $metadata := dict "labels" (merge $own (.labels | default dict) (.root.Values.commonLabels | default dict)) }}
+{{- if .name }}
+{{- $chart := .root.Chart }}
+{{- $about := dict "app.kubernetes.io/managed-by" .root.Release.Service "app.kubernetes.io/version" $chart.AppVersion }}
+{{- $_ := set $about "helm.sh/chart" (print $chart.Name "-" $chart.Version | replace "+" "_" | trunc 63 | trimAll "-_.") }}
+{{- $_ := set $about "app.kubernetes.io/component" (.app | default "member" | trimPrefix "hypersync-") }}
+{{- $_ := merge $metadata.labels $about }}
+{{- end }}
 {{- with merge (dict) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) }}{{ $_ := set $metadata "annotations" . }}{{ end }}
 {{- range $entries := $metadata }}
 {{- range $key, $value := $entries }}{{ if not (kindIs "string" $value) }}{{ $_ := set $entries $key (toJson $value) }}{{ end }}{{ end }}
@@ -76,13 +86,33 @@ imagePullSecrets: {{ uniq . | toJson }}
 {{- end }}
 {{- end }}
 
-{{/* The fields that all containers share. global.imageRegistry applies to a repository that names no host. */}}
-{{- define "hypersync.container" -}}
-{{- $image := printf "%s:%s" .Values.image.repository .Values.image.tag }}
+{{/* The image's reference. global.imageRegistry applies to a repository that names no host. */}}
+{{- define "hypersync.image" -}}
+{{- $image := .Values.image }}
+{{- $repository := $image.repository | splitList "@" | first }}
+{{- $tag := $image.tag | splitList "@" | first | default .Chart.AppVersion }}
+{{- /* The repository NAME@sha256 takes the digits of its digest from the tag. */}}
+{{- $places := list $image.digest $image.tag (ternary (print $image.repository ":" $tag) $image.repository (hasSuffix "@sha256" $image.repository)) }}
+{{- $digests := regexFindAll "sha256:[0-9a-f]{64}" (join " " $places) -1 | uniq }}
+{{- if gt (len $digests) 1 }}{{ fail "image.digest, image.tag and image.repository name different digests. Set only image.digest." }}{{ end }}
+{{- if or (regexMatch ":[^/]*$" $repository) (and (contains "@" $image.repository) (not (regexMatch "@sha256:[0-9a-f]{64}$" (last $places)))) }}
+{{- fail "image.repository must be only the image's name. Put its tag into image.tag, or its digest into image.digest." }}
+{{- end }}
 {{- $registry := (.Values.global | default dict).imageRegistry }}
-{{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image)) }}{{ $image = printf "%s/%s" $registry $image }}{{ end -}}
-image: {{ $image | quote }}
+{{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" $repository)) }}{{ $registry }}/{{ end }}
+{{- $repository }}{{ if or (not $digests) (contains "@" $image.tag) }}:{{ $tag }}{{ end }}{{ range $digests }}@{{ . }}{{ end }}
+{{- end }}
+
+{{/* The fields that all containers share. */}}
+{{- define "hypersync.container" -}}
+image: {{ include "hypersync.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ toJson .Values.securityContext }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
+
+{{/* The Service through which applications connect. */}}
+{{- define "hypersync.service" -}}{{ include "hypersync.name" . }}{{ ternary "-client" "-peers" .Values.service.enabled }}{{- end }}
+
+{{/* The value of the label cluster in Prometheus. */}}
+{{- define "hypersync.clusterLabel" -}}{{ .Release.Namespace }}/{{ include "hypersync.name" . }}{{- end }}

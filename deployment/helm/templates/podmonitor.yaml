@@ -20,6 +20,6 @@ spec:
         # Prometheus connects to a pod's address, and needs one name that all certificates have.
         serverName: {{ if .Values.certManager.issuer.name }}{{ $name }}-client{{ else }}localhost{{ end }}
       relabelings:
-        - { action: replace, targetLabel: cluster, replacement: "{{ .Release.Namespace }}/{{ $name }}" }
+        - { action: replace, targetLabel: cluster, replacement: {{ include "hypersync.clusterLabel" . | quote }} }
         - { action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance }
 {{- end }}

@@ -15,6 +15,8 @@ image:
   repository: ""
   # The default is the chart's appVersion.
   tag: ""
+  # sha256:... pins the image, and takes the place of the tag.
+  digest: ""
   pullSecret: ""
 
 # Values of --rate-limit, such as ["20", "Globex=200"]. Each server counts for itself.

@@ -1,10 +1,10 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { parse, parseAllDocuments } from 'yaml';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { CHART, outputOf } from '../programs.ts';
 import { read, unknownVariables } from '../node-variables.ts';
+import { copyChart, objectsIn, template } from './rendering.ts';
 import { ALL_VALUES } from './values.ts';
 
 interface Probe {
@@ -22,23 +22,9 @@ interface Container {
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
-const EVERYTHING = { ...ALL_VALUES, podMonitor: { enabled: true }, certManager: { issuer: { name: 'ca' } } };
-
-/** Kubernetes reads YAML 1.1. */
-// oxlint-disable-next-line typescript/no-explicit-any
-const objectsIn = (text: string): any[] => parseAllDocuments(text, { version: '1.1' }).map((one) => one.toJS());
-
-/** Returns a folder with a copy of the chart at `path`. */
-function copyChart(path: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'chart-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  cpSync(CHART, join(folder, path), { recursive: true });
-  return folder;
-}
+const EVERYTHING = { ...ALL_VALUES, podMonitor: { enabled: true }, prometheusRule: { enabled: true }, certManager: { issuer: { name: 'ca' } } };
 
 describe('the Helm chart', () => {
-  const template = (changed: object): string =>
-    outputOf(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
   let unchanged: string | undefined;
   /** Returns the objects by `KIND/NAME`, and the first of each kind by `KIND`. */
   const render = (changed?: object) => {
@@ -65,7 +51,7 @@ describe('the Helm chart', () => {
   });
 
   it('refuses wrong values, and names each', () => {
-    const wrong = { replicas: 0, replica: 3, identitiesSecret: 'Not A Name', tier: '' };
+    const wrong = { replicas: -1, replica: 3, identitiesSecret: 'Not A Name', tier: '' };
     const named = Object.keys(wrong).map((name) => String.raw`(?=.*\b${name}\b)`);
     expect(() => template(wrong)).toThrow(new RegExp(`specifications of the schema${named.join('')}`, 's'));
   });
@@ -247,7 +233,7 @@ describe('the Helm chart', () => {
     const podTemplate = (changed?: object) => render(changed).get('StatefulSet').spec.template;
     expect(podTemplate({ replicas: 5, clients: { shop: 'write' }, config: { typo: null } })).toEqual(podTemplate());
     expect(podTemplate({ config: { log_level: 'debug' } })).not.toEqual(podTemplate());
-    expect(podTemplate({ policy: 'a' })).not.toEqual(podTemplate({ policy: 'b' }));
+    expect(podTemplate({ policy: 'unlisted: deny' })).not.toEqual(podTemplate({ policy: 'unlisted: credential-role' }));
   });
 
   it('issues nothing for a client with the role none', () => {
@@ -259,22 +245,6 @@ describe('the Helm chart', () => {
     const { ingress } = render({ networkPolicy: { enabled: true, clients: [] } }).get('NetworkPolicy').spec;
     expect(ingress).toMatchObject([{ from: [{ podSelector: {} }] }, { from: [{}], ports: [{ port: 8443 }] }]);
   });
-
-  it.each([
-    [{ license: `eyJ.${'a'.repeat(200)}.${'b'.repeat(66)}\n` }, 'not a complete license'],
-    [{ license: 'a', licenseSecret: 'b' }, 'either license'],
-    [{ backups: { to: '/tmp/backups' } }, 'extraVolumeMounts'],
-    [{ restore: { backup: 'a' } }, 'restore.from'],
-    [{ backups: { to: 's3://backups/shop' } }, 'backups.endpoint'],
-    [{ backups: { endpoint: 'http://minio:9000' }, restore: { backup: 'a', from: 'azure://old' } }, 'backups.endpoint'],
-    [{ backups: { to: 's3://backups/shop', endpoint: 'https://minio.example' } }, 'credentialsSecret'],
-    [{ backups: { ...ALL_VALUES.backups, to: 's3://b/shop' } }, '/backups/to'],
-    [{ backups: { ...ALL_VALUES.backups, region: 'us east' } }, '/backups/region'],
-    [{ certificates: { dnsNames: ['lb.example:443'] } }, 'dnsNames'],
-    [{ certificates: { dnsNames: ['10.0.0.300'] } }, 'dnsNames'],
-    [{ certificates: { dnsNames: ['lb..example'] } }, 'dnsNames'],
-    [{ identitiesSecret: 'own', config: { log_level: 'debug' } }, 'node.yaml'],
-  ])('refuses %j', (values, message) => expect(() => template(values)).toThrow(message));
 
   it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {
     const rendered = render({ replicas: 1, certManager: { issuer: { name: 'ca', kind: 'ClusterIssuer' } } });

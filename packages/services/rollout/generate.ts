@@ -1,11 +1,15 @@
-/** @file Bundles the programs into `deployment/`, where they run without an installation or the vendor's registry. */
+/**
+ * @file Bundles the programs into `deployment/`, where they run without an installation or the vendor's registry. Also
+ * writes the chart's other generated files.
+ */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { NOTICES_FILE, thirdPartyNotices } from '@hypersync/publisher/notices';
 import { rolldown, type OutputOptions } from 'rolldown';
+import { chartFiles } from '../../../deployment/chart-files.ts';
 
 export const DEPLOYMENT: string = join(import.meta.dirname, '../../../deployment');
-/** The folders of `deployment/` that hold nothing but bundles. */
+/** The folders of `deployment/` that hold nothing but generated files. */
 export const FOLDERS: readonly string[] = ['generated', 'helm/generated'];
 
 /**
@@ -65,7 +69,7 @@ async function bundle(program: string, folder: string, options: OutputOptions = 
 }
 
 if (import.meta.main) {
-  const files = await bundlePrograms();
+  const files = [...(await bundlePrograms()), ...chartFiles()];
   for (const folder of FOLDERS) rmSync(join(DEPLOYMENT, folder), { recursive: true, force: true });
   for (const [path, text] of files) {
     mkdirSync(dirname(join(DEPLOYMENT, path)), { recursive: true });

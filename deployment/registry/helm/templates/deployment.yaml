@@ -38,7 +38,7 @@ spec:
             matchLabels: {{ include "registry.labels" . }}
       containers:
         - name: registry
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ include "registry.image" . | quote }}
           {{- /* Kubernetes expands $(NAME) in arguments, which could copy a credential into a public URL. */}}
           args: {{ concat $args .Values.extraArgs | toJson | replace "$" "$$" }}
           envFrom:
