@@ -15,6 +15,7 @@ export function chartFiles(): ReadonlyMap<string, string> {
     ['helm/generated/alerts.json', json(chartAlerts())],
     ['helm/generated/dashboard.json', `${JSON.stringify(chartDashboard())}\n`],
     ['helm/generated/catalog.json', json(catalog())],
+    ['helm/generated/defaults.json', json(parse(read('helm/values.yaml')))],
     ['helm/README.md', readme()],
   ]);
 }

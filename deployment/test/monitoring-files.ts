@@ -25,4 +25,9 @@ export const queries = [
   ...dashboard.annotations.list.map(({ expr }) => expr),
 ];
 
-export const CASES = ['alerts.test.yaml', 'alerts-slow.test.yaml', 'alerts-federation.test.yaml', 'alerts-vanished.test.yaml'];
+export const CASES = [
+  'alerts.test.yaml',
+  'alerts-slow.test.yaml',
+  'alerts-federation.test.yaml',
+  'alerts-vanished.test.yaml',
+];

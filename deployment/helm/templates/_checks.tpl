@@ -104,7 +104,7 @@
 {{- if and (or $restore.backup $restore.from) (not .Values.rollout.job) }}{{ fail "restore.backup and restore.from need rollout.job." }}{{ end }}
 {{- end }}
 {{- if not $backups.to }}
-{{- $defaults := (include "hypersync.laterValues" . | fromYaml).backups }}
+{{- $defaults := (.Files.Get "generated/defaults.json" | fromJson).backups }}
 {{- $options := concat (list "every" "at" "keep") (ternary (list "endpoint" "region" "credentialsSecret" "passphraseFile" "keysTo") list (empty $places)) }}
 {{- range $options }}
 {{- if not (has (get $backups . | toString) (list "" "off" (get $defaults . | toString))) }}

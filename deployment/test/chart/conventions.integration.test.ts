@@ -76,7 +76,9 @@ describe("the chart's notes", () => {
 
   it('say whether backups are taken, and from which one a new cluster starts', () => {
     expect(notes({})).toContain('No backups are taken');
-    expect(notes({ backups: ALL_VALUES.backups })).toMatch(/go to s3:\S+ every 1d.\nA new cluster starts from the newest/);
+    expect(notes({ backups: ALL_VALUES.backups })).toMatch(
+      /go to s3:\S+ every 1d.\nA new cluster starts from the newest/,
+    );
   });
 });
 

@@ -8,8 +8,7 @@ import { CHART, outputOf } from '../programs.ts';
 
 /** Kubernetes reads YAML 1.1. */
 // oxlint-disable-next-line typescript/no-explicit-any
-export const objectsIn = (text: string): any[] =>
-  parseAllDocuments(text, { version: '1.1' }).map((one) => one.toJS());
+export const objectsIn = (text: string): any[] => parseAllDocuments(text, { version: '1.1' }).map((one) => one.toJS());
 
 /** Renders the release `hs` in the namespace `ours`. */
 export const template = (values: object, chart: string = CHART, ...flags: readonly string[]): string =>

@@ -22,7 +22,12 @@ interface Container {
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
-const EVERYTHING = { ...ALL_VALUES, podMonitor: { enabled: true }, prometheusRule: { enabled: true }, certManager: { issuer: { name: 'ca' } } };
+const EVERYTHING = {
+  ...ALL_VALUES,
+  podMonitor: { enabled: true },
+  prometheusRule: { enabled: true },
+  certManager: { issuer: { name: 'ca' } },
+};
 
 describe('the Helm chart', () => {
   let unchanged: string | undefined;
@@ -184,14 +189,7 @@ describe('the Helm chart', () => {
       join(folder, 'values.yaml'),
       JSON.stringify(Object.fromEntries(all.filter(([key]) => required.includes(key)))),
     );
-    const withoutChange = (text: string) => text.replaceAll(/(rollout-|change: |"values":)"?[0-9a-f]{8}"?/g, '');
-    for (const values of [{}, EVERYTHING]) {
-      const reused = outputOf(
-        ['helm', 'template', 'hs', folder, '--namespace=ours', '--values=-'],
-        JSON.stringify(values),
-      );
-      expect(withoutChange(reused)).toBe(withoutChange(template(values)));
-    }
+    for (const values of [{}, EVERYTHING]) expect(template(values, folder)).toBe(template(values));
   });
 
   it('works twice as a subchart, with global values and a condition', () => {
