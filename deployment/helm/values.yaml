@@ -57,7 +57,8 @@ install:
 mechanism: ""
 # If a migration would lose a guarantee or data, repeat the name of the new mechanism here to accept that.
 allowWeaker: ""
-# Further settings under `consensus` in `node.yaml`, such as `{ log_level: debug, state: { quota: 4GiB } }`.
+# Further settings under `consensus` in `node.yaml`, such as `{ log_level: debug, state: { quota: 4GiB } }`. The rollout
+# applies changes of `protocol.config` and `state` to the running cluster.
 config: {}
 # The access policy, as in `--set-file policy=policy.yaml`. It must have the key `unlisted`.
 policy: ""
@@ -69,7 +70,7 @@ etcd:
 
 # The role of each client: `read`, `write` or `admin`, or `none` to revoke it. A client gets a certificate and a token in
 # the Secret `<name>-client-<client>`. In place of the role, `{ role, namespaces, labels, annotations }` also copies the
-# Secret to those namespaces, and adds that metadata.
+# Secret to those namespaces, as `<name>-client-<client>.<namespace of the release>`, and adds that metadata.
 clients: { admin: admin }
 certificates:
   # How long the generated certificates are valid. The rollout renews them after a third of that time.
@@ -185,7 +186,7 @@ grafanaDashboard:
 networkPolicy:
   # Restricts the members' ingress. Only members then reach port 7000.
   enabled: false
-  # The NetworkPolicy peers that reach the clients' ports. The default is every pod of the namespace.
+  # The NetworkPolicy peers that reach the clients' ports. The default admits this namespace and those in `clients`.
   clients: [{ podSelector: {} }]
   # The NetworkPolicy peers that reach only the REST API, such as Prometheus.
   monitors: []

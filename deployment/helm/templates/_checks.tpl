@@ -143,9 +143,6 @@
 {{- if not (include "hypersync.mayGenerate" .) }}
 {{- if .Values.config }}{{ fail "With your own identitiesSecret, config belongs in its node.yaml files." }}{{ end }}
 {{- if $needsClient }}{{ fail "With your own identitiesSecret, set podMonitor.credentialsSecret." }}{{ end }}
-{{- range $client, $_ := omit (include "hypersync.clients" . | fromJson) "admin" }}
-{{- fail (printf "With your own identitiesSecret, the chart issues nothing for clients.%s. Remove it, and list its token in api.tokens." $client) }}
-{{- end }}
 {{- if and .Values.certificates.dnsNames (not .Values.certManager.issuer.name) }}
 {{- fail "With your own identitiesSecret, certificates.dnsNames belong in its certificates." }}
 {{- end }}

@@ -40,7 +40,6 @@ const REFUSED: readonly (readonly [values: object, message: string])[] = [
   [{ certificates: { dnsNames: ['10.0.0.300'] } }, 'dnsNames'],
   [{ certificates: { dnsNames: ['lb..example'] } }, 'dnsNames'],
   [{ identitiesSecret: 'own', config: { log_level: 'debug' } }, 'node.yaml'],
-  [{ identitiesSecret: 'own', clients: { shop: 'write' } }, 'clients.shop'],
   [{ podMonitor: { enabled: true }, clients: { metrics: 'none' } }, 'clients.metrics'],
   [{ resources: { requests: { memory: '1025Mi' } } }, 'Raise resources.limits.memory'],
   [{ rollout: { resources: { requests: { cpu: 0.6 } } } }, 'Raise rollout.resources.limits.cpu'],
