@@ -23,10 +23,10 @@ interface Group {
 const CLUSTER = '@CLUSTER@';
 const SELECTOR = /\b((?:hypersync|fork_detector)_\w+|up)\b(?:\{([^}]*)\})?/g;
 
-/** The chart knows that its cluster should exist, so this needs no memory, and holds through an outage of any length. */
+/** The chart knows that its cluster should exist, so this holds through an outage of any length. */
 const CLUSTER_DOWN = 'absent(up{job="hypersync"}) or max by (job, cluster) (up{job="hypersync"}) == 0';
 
-/** A member without a schedule exports nothing for the other alerts on backups. Only the chart knows that one is due. */
+/** Without a schedule, the other alerts on backups have no series. Only the chart knows that there should be one. */
 const BACKUPS_NOT_SCHEDULED: Rule = {
   alert: 'HyperSyncBackupsNotScheduled',
   expr: 'group by (job, cluster) (hypersync_members) unless group by (job, cluster) (hypersync_backup_interval_seconds)',

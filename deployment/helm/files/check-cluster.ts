@@ -1,6 +1,6 @@
 /**
  * @file The program of `helm test`. It checks that the cluster serves, and writes nothing. Its arguments are the
- * Service's URL, the name in the members' certificates, the folder of a client's Secret, and the seconds to keep trying.
+ * Service's URL, the name in the members' certificates, the folder of a client's Secret, and the seconds to try.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';

@@ -67,7 +67,7 @@ describe('the deployment files for customers', () => {
       ]),
     );
     // These programs run in the customer's containers.
-    const programs = /^(helm\/)?generated\/.+\.mjs$/;
+    const programs = /^(helm\/)?generated\/.+\.mjs$|^helm\/files\//;
     expect(paths.filter((path) => /\.(ts|mjs)$|(^|\/)test(\/|$)/.test(path) && !programs.test(path))).toEqual([]);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);
