@@ -66,6 +66,8 @@ describe('the deployment files for customers', () => {
         'generated/compose-probe.mjs',
       ]),
     );
+    const chart = readdirSync(join(ownCheckout(), 'deployment/helm'), { recursive: true, encoding: 'utf8' });
+    expect(chart.filter((path) => !paths.includes(`helm/${path}`))).toEqual([]);
     // These programs run in the customer's containers.
     const programs = /^(helm\/)?generated\/.+\.mjs$|^helm\/files\//;
     expect(paths.filter((path) => /\.(ts|mjs)$|(^|\/)test(\/|$)/.test(path) && !programs.test(path))).toEqual([]);
