@@ -20,11 +20,12 @@ volumeMounts:
 {{/* Takes a list: the root, and the container's own variables as YAML. An entry of extraEnv replaces one of them. */}}
 {{- define "hypersync.env" -}}
 {{- $values := (index . 0).Values }}
-{{- $replaced := list }}
-{{- range $values.extraEnv }}{{ $replaced = append $replaced .name }}{{ end -}}
+{{- $taken := list }}
+{{- range $values.extraEnv }}{{ $taken = append $taken .name }}{{ end -}}
 env:
   {{- range index . 1 | fromYamlArray }}
-  {{- if not (has .name $replaced) }}
+  {{- if not (has .name $taken) }}
+  {{- $taken = append $taken .name }}
   - {{ toJson . }}
   {{- end }}
   {{- end }}
@@ -116,7 +117,9 @@ volumeMounts:
 {{- end }}
 
 {{/* Not empty if a new cluster looks for a backup before it serves. */}}
-{{- define "hypersync.restores" -}}{{ .Values.restore.backup }}{{- end }}
+{{- define "hypersync.restores" -}}
+{{- if and .Values.rollout.job (ne (.Values.restore.backup | default "") "none") (or .Values.backups.to .Values.restore.from) }}true{{ end }}
+{{- end }}
 
 {{- define "hypersync.bucketEnv" -}}
 {{- with .Values.install.noProxy }}
@@ -130,14 +133,14 @@ volumeMounts:
 {{- end }}
 
 {{/*
-The fields of a container that runs files/backups.sh, ending with its mounts. Takes a list: the root, the destination,
-and the script's arguments.
+The fields of a container that runs files/backups.sh, without its mounts. Takes a list: the root, the script's arguments,
+and the container's own variables as YAML.
 */}}
-{{- define "hypersync.backupContainer" -}}
+{{- define "hypersync.backupCommand" -}}
 {{- $ := index . 0 }}
-{{- $arguments := index . 2 }}
-{{- $env := include "hypersync.nodeEnv" $ }}
-{{- if not (hasPrefix "/" (index . 1)) }}
+{{- $arguments := index . 1 }}
+{{- $env := index . 2 }}
+{{- if regexMatch " --(to|from)=[^/]" (join " " $arguments) }}
 {{- $env = print $env (include "hypersync.bucketEnv" $) }}
 {{- with $.Values.backups.endpoint }}{{ $arguments = append $arguments (print "--endpoint=" .) }}{{ end }}
 {{- with $.Values.backups.region }}{{ $arguments = append $arguments (print "--region=" .) }}{{ end }}
@@ -146,6 +149,12 @@ and the script's arguments.
 command: {{ concat (list "sh" "/settings/backups.sh") $arguments | toJson }}
 {{ include "hypersync.env" (list $ $env) }}
 resources: {{ toJson $.Values.backups.resources }}
+{{- end }}
+
+{{/* The same beside a node, ending with the container's mounts. Takes a list: the root, and the script's arguments. */}}
+{{- define "hypersync.backupContainer" -}}
+{{- $ := index . 0 -}}
+{{ include "hypersync.backupCommand" (append . (include "hypersync.nodeEnv" $)) }}
 volumeMounts:
   - { name: installation, mountPath: /var/lib/hypersync, readOnly: true }
   # The schedule is stored beside node.yaml.

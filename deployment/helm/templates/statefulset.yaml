@@ -1,10 +1,11 @@
 {{- include "hypersync.defaults" . -}}
 {{- include "hypersync.checks" . -}}
+{{- include "hypersync.scheduleChecks" . -}}
 {{- $name := include "hypersync.name" . }}
 {{- $selector := include "hypersync.selector" (list . "hypersync") | fromJson }}
 {{- $license := include "hypersync.licenseSecret" . }}
 {{- $certificates := ternary "" "/certificates" (empty .Values.certManager.issuer.name) }}
-{{- $hasBackups := or .Values.backups.to .Values.restore.backup }}
+{{- $hasBackups := or .Values.backups.to (include "hypersync.restores" .) }}
 {{- $declaresReplicas := include "hypersync.declaresReplicas" . }}
 {{- $annotations := dict }}
 {{- if .Values.rollout.job }}
@@ -144,24 +145,26 @@ spec:
         {{- if .to }}
         - name: backups
           {{- $arguments := list "schedule" (print "--to=" .to) (print "--every=" .every) (print "--keep=" .keep) }}
+          {{- with .at }}{{ $arguments = append $arguments (print "--at=" .) }}{{ end }}
           {{- with .keysTo }}{{ $arguments = append $arguments (print "--keys-to=" .) }}{{ end }}
           {{- with .passphraseFile }}{{ $arguments = append $arguments (print "--passphrase-file=" .) }}{{ end }}
-          {{- include "hypersync.backupContainer" (list $ .to $arguments) | nindent 10 }}
+          {{- include "hypersync.backupContainer" (list $ $arguments) | nindent 10 }}
         {{- end }}
         {{- end }}
         {{- with .Values.restore }}
-        {{- if .backup }}
+        {{- if include "hypersync.restores" $ }}
         # Keeps the pod out of the client Service until a new cluster has been restored.
         - name: restore
           startupProbe:
             exec: { command: [test, -e, /tmp/restored] }
             periodSeconds: 2
             failureThreshold: 43200
-          {{- $from := .from | default $.Values.backups.to }}
-          {{- $arguments := concat (list "restore" .backup (print "--from=" $from)) (.args | default list | compact) }}
+          {{- $arguments := list "restore" (.backup | default "latest") (print "--from=" (.from | default $.Values.backups.to)) }}
+          {{- with $.Values.backups.to }}{{ $arguments = append $arguments (print "--to=" .) }}{{ end }}
+          {{- $arguments = concat $arguments (.args | default list | compact) }}
           {{- with $.Values.backups.keysTo }}{{ $arguments = append $arguments (print "--keys-from=" .) }}{{ end }}
           {{- with $.Values.backups.passphraseFile }}{{ $arguments = append $arguments (print "--passphrase-file=" .) }}{{ end }}
-          {{- include "hypersync.backupContainer" (list $ $from $arguments) | nindent 10 }}
+          {{- include "hypersync.backupContainer" (list $ $arguments) | nindent 10 }}
             - { name: data, mountPath: /var/lib/hypersync-node }
         {{- end }}
         {{- end }}

@@ -71,6 +71,14 @@ export const BACKUP_ERRORS = {
     exit: 78,
     http: 409,
   },
+  'HS-2949': {
+    title: 'Backup to restore unclear',
+    cause:
+      'A new cluster was to start from the newest backup, but the backups are of several unrelated clusters, or the newest is empty although an older one has keys.',
+    hint: 'Name one of the backups that hypersync backups list shows, or start the cluster empty. Give each cluster a destination of its own.',
+    exit: 78,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -84,4 +92,5 @@ export const BACKUP_CODES = {
   backupRunning: 'HS-2946',
   restoreNeedsConsent: 'HS-2947',
   backupLacksDataKeys: 'HS-2948',
+  backupUnclear: 'HS-2949',
 } as const satisfies Record<string, keyof typeof BACKUP_ERRORS>;

@@ -112,7 +112,7 @@ export function podSteps(pod: string, namespace: string): Steps {
     recover: (survivor, flags = '') =>
       `run ${kubectl} exec ${survivor} -- sh /settings/recover.sh --force-new-cluster ${flags.replace(/--members \S+/, '')}`.trim(),
     rebuild: (mechanism) =>
-      `make sure that FILE is outside the pods, and run helm uninstall RELEASE --namespace ${namespace} --wait && ${kubectl} delete pvc,configmap --selector app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=${set}. Install the chart again with mechanism=${mechanism}, and run ${kubectl} exec -i ${pod} -- sh -c 'cat >/tmp/backup && hypersync snapshot restore /tmp/backup --exact && rm /tmp/backup' <FILE`,
+      `make sure that FILE is outside the pods, and run helm uninstall RELEASE --namespace ${namespace} --wait && ${kubectl} delete pvc,configmap --selector app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=${set}. Install the chart again with mechanism=${mechanism}, which restores the newest backup in any backups.to. To take FILE instead, also set restore.backup=none, and run ${kubectl} exec -i ${pod} -- sh -c 'cat >/tmp/backup && hypersync snapshot restore /tmp/backup --exact && rm /tmp/backup' <FILE`,
     installer: installerSteps({
       license,
       upgrade: `${upgrade} --set revision=NEXT`,

@@ -1,8 +1,9 @@
 import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
+import type { NewClusterFlags } from '../commands/backups/new-cluster.ts';
 import type { RunFlags } from '../commands/backups/run.ts';
 import type { ScheduleFlags } from '../commands/backups/schedule.ts';
-import type { DeleteFlags, RestoreFlags, SourceFlags } from '../commands/backups/stored.ts';
+import type { DeleteFlags, SourceFlags } from '../commands/backups/stored.ts';
 import type { AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 import { withCredentials } from './credentials.ts';
@@ -26,6 +27,7 @@ export function addBackups(addGroup: AddGroup): void {
   )
     .option('--to <destination>', 'a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX')
     .option('--every <duration>', 'time between two backups, from 5m to 366d, or off (at first: 1d)')
+    .option('--at <time>', 'time of day in UTC from which the intervals count, as HH:MM, or off (at first: off)')
     .option('--keep <count>', 'number of backups that this member keeps (at first: 7)')
     .option('--passphrase-file <file>', 'passphrase with which each run saves the data keys of personal data')
     .option('--keys-to <folder>', 'folder for the data keys (at first: the destination, if that is a folder)')
@@ -36,7 +38,7 @@ export function addBackups(addGroup: AddGroup): void {
     .addHelpText(
       'after',
       backupExamples(
-        'schedule --to /srv/backups --every 6h --keep 28',
+        'schedule --to /srv/backups --every 6h --at 02:30 --keep 28',
         'schedule --to s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
       ),
     );
@@ -77,11 +79,16 @@ export function addBackups(addGroup: AddGroup): void {
 }
 
 function addRestore(add: ReturnType<AddGroup>): void {
-  const restore = add<RestoreFlags>(
+  const restore = add<NewClusterFlags>(
     'restore <backup>',
     'restore a stored backup into the cluster',
-    async (context, flags, [name]) => (await commands()).useBackup(context, flags, 'restore', name!),
+    async (context, flags, [name]) =>
+      (flags.newCluster ?? flags.to) === undefined
+        ? (await commands()).useBackup(context, flags, 'restore', name!)
+        : (await commands()).startCluster(context, flags, name!),
   )
+    .option('--new-cluster', 'latest means the newest backup of the cluster that this one replaces, if there is any')
+    .option('--to <destination>', "with --new-cluster: this cluster's destination (default: that of the schedule)")
     .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
     .addOption(securityOption())
     .addOption(allowWeakerOption())
@@ -95,6 +102,7 @@ function addRestore(add: ReturnType<AddGroup>): void {
     NAMES +
       backupExamples(
         'restore latest --exact',
+        'restore latest --exact --new-cluster',
         'restore 5f3a9c01d2e4 --exact --from s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
       ),
   );

@@ -8,6 +8,7 @@ import {
   pathOf,
   type Backup,
 } from '../../src/commands/backups/backup.ts';
+import { isDue } from '../../src/commands/backups/settings.ts';
 
 function backup(name: string, day: number, entries = 5): Backup {
   const [cluster = '', member = '', number] = name.split('/');
@@ -41,6 +42,21 @@ describe('retention', () => {
   it('lets empty backups replace only each other', () => {
     const series = [5, 5, 5, 0, 0, 0].map((entries, index) => backup(`aaaa/h1/${index + 1}`, index, entries));
     expect(expiredAmong(series, 2).map(({ number }) => number)).toEqual([1, 4]);
+  });
+});
+
+describe('a schedule that counts from 02:30', () => {
+  it.each([
+    [24, '01T14:00', '02T02:29', false],
+    [24, '01T14:00', '02T02:30', true],
+    [24, '02T02:29', '02T02:34', true],
+    [24, '02T02:30', '03T02:29', false],
+    [6, '01T20:34', '02T02:29', false],
+    [6, '02T02:34', '02T08:30', true],
+    [24, '02T09:00', '02T08:00', true],
+  ])('every %i hours, after a backup on day %s, is due on day %s: %s', (hours, last, now, expected) => {
+    const time = (text: string): number => Date.parse(`2030-01-${text}Z`);
+    expect(isDue({ intervalSeconds: hours * 3600, at: '02:30' }, time(last), time(now))).toBe(expected);
   });
 });
 

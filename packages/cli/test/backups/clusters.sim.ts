@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
 import type { Backup } from '../../src/commands/backups/backup.ts';
@@ -26,3 +29,20 @@ it.for(['gossip', 'riemannian-barycenter'])('a new cluster of %s, which has no k
     expect(await member.cli('backups run --if-due')).toMatchObject({ backup: { number: 1 } });
   }),
 );
+
+it.for(['raft', 'gossip'])('one command serves the first start of %s and its recovery', async (mechanism) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'backups-'));
+  const start = `backups restore latest --exact --new-cluster --to ${folder.path}`;
+  const options = { mechanisms: [mechanism], nodes: ['a'] };
+  await inServedCluster(options, async ({ members: [a] }) => {
+    expect((await a.run(start)).stderr).toContain('HS-2941');
+    await a.cli(`backups schedule --to ${folder.path}`);
+    expect(await a.cli(start)).toMatchObject({ reason: 'no-backup' });
+    await a.cli('put', mechanism === 'raft' ? 'color' : '', 'blue');
+    await a.cli('backups run');
+    expect(await a.cli(start)).toMatchObject({ reason: 'not-new' });
+  });
+  await inServedCluster({ ...options, nodes: ['a', 'b'] }, async ({ members: [a] }) => {
+    expect(await a.cli(start)).toMatchObject({ action: 'restore', entries: 1 });
+  });
+});

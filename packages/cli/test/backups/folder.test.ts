@@ -104,11 +104,13 @@ describe('the schedule', () => {
   it("refuses bad settings without a change, and never touches the node's file", async () => {
     const [member] = (await configureMembers(['a'])) as [Member];
     const nodeFile = readFileSync(join(member.folder, 'node.yaml'));
-    const before = await member.json('backups schedule --to kept --every 6h --keep 3');
+    const before = await member.json('backups schedule --to kept --every 6h --at 02:30 --keep 3');
     const bad = [
       '--every 1m',
       '--every 6M',
       '--every 400d',
+      '--at 24:00',
+      '--every 7h',
       '--keep 0',
       '--keep 1e3',
       '--to ftp://host/x',

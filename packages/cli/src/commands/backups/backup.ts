@@ -114,7 +114,7 @@ export function newerOfOthers(backups: readonly Backup[], chosen: Backup): reado
 }
 
 /** Numbers decide within a series. Between members, only their clocks can. */
-function newestOf(backups: readonly Backup[]): Backup | undefined {
+export function newestOf(backups: readonly Backup[]): Backup | undefined {
   const lastOfSeries = new Map(inOrder(backups).map((backup) => [prefixOf(backup), backup]));
   return [...lastOfSeries.values()].toSorted((a, b) => a.at.localeCompare(b.at, 'en')).at(-1);
 }

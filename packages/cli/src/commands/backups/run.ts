@@ -12,7 +12,7 @@ import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
 import type { BackupPaths } from './paths.ts';
 import { removeBackups } from './removal.ts';
-import { readSettings, TICK_SECONDS } from './settings.ts';
+import { isDue, readSettings } from './settings.ts';
 import { awaitSeries } from './source.ts';
 import { takeBackup } from './take.ts';
 
@@ -68,11 +68,10 @@ async function attempt(given: Context, flags: RunFlags, paths: BackupPaths, wait
   const context = asService(given);
   const { clock } = context.environment;
   const settings = readSettings(paths);
-  const { intervalSeconds } = settings;
-  if (flags.ifDue === true && intervalSeconds === null) return NOT_DUE;
+  if (flags.ifDue === true && settings.intervalSeconds === null) return NOT_DUE;
   const status = statusUnder(settings, readBackupStatus(paths.status));
   const canWait = (lastAt: number | undefined): boolean =>
-    flags.ifDue === true && lastAt !== undefined && isRecent(clock.now() - lastAt, intervalSeconds ?? Infinity);
+    flags.ifDue === true && lastAt !== undefined && !isDue(settings, lastAt, clock.now());
 
   const remote = remoteOf(context, flags);
   const isFresh = canWait(status.last?.at);
@@ -143,14 +142,6 @@ async function attempt(given: Context, flags: RunFlags, paths: BackupPaths, wait
       `A lock still protects ${refusals.length} of the expired backups. The first run after its end deletes them.`,
     );
   return { backup, content, deleted: [...displaced, ...deleted] };
-}
-
-/**
- * A backup that is dated in the future is no reason to wait, because the clock has then stepped. Half a period of the
- * timer keeps each backup from being later in the day than the one before.
- */
-function isRecent(ageMs: number, intervalSeconds: number): boolean {
-  return ageMs >= 0 && ageMs / 1000 < intervalSeconds - TICK_SECONDS / 2;
 }
 
 async function recordFailure({ report }: Context, paths: BackupPaths, thrown: unknown): Promise<void> {

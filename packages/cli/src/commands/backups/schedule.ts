@@ -38,9 +38,10 @@ const stored = (settings: BackupSettings): unknown => JSON.parse(JSON.stringify(
 /** Shows this member's backup settings, after changing those that the flags name. */
 export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
   const paths = requireBackupPaths(context, flags);
-  const { to, every, keep, endpoint, region, credentials, passphraseFile, keysTo } = flags;
+  const { to, every, at, keep, endpoint, region, credentials, passphraseFile, keysTo } = flags;
   const before = readSettings(paths);
-  const isAsked = (to ?? every ?? keep ?? endpoint ?? region ?? credentials ?? passphraseFile ?? keysTo) !== undefined;
+  const isAsked =
+    (to ?? every ?? at ?? keep ?? endpoint ?? region ?? credentials ?? passphraseFile ?? keysTo) !== undefined;
   const settings = isAsked ? await (flags.dryRun === true ? preview : change)(context, flags, paths) : before;
   if (isAsked && flags.dryRun !== true) deposit(context, paths);
 
@@ -53,6 +54,7 @@ export async function schedule(context: Context, flags: ScheduleFlags): Promise<
       destination: target.location,
       endpoint: target.kind === 'bucket' ? target.endpoint : null,
       intervalSeconds: settings.intervalSeconds,
+      at: settings.at,
       keep: settings.keep,
     },
     plain(`${settingsText(settings)}${flags.dryRun === true ? ` ${DRY_RUN}` : ''}`),
@@ -108,13 +110,14 @@ function deposit({ environment: { env }, report }: Context, { instance }: Backup
 }
 
 function settingsText(settings: BackupSettings): string {
-  const { target, intervalSeconds, keep, passphraseFile } = settings;
+  const { target, intervalSeconds, at, keep, passphraseFile } = settings;
   const keys =
     passphraseFile === undefined
       ? ''
       : ` It saves the data keys in ${keyFolderOf(settings)}. Keep a copy of ${passphraseFile} away from the members.`;
   const place = target.kind === 'bucket' ? `${target.location} at ${target.endpoint}` : target.location;
-  const when = intervalSeconds === null ? 'only on demand' : `every ${intervalText(intervalSeconds)}`;
+  const start = at === undefined ? '' : `, counted from ${at} UTC`;
+  const when = intervalSeconds === null ? 'only on demand' : `every ${intervalText(intervalSeconds)}${start}`;
   return `This member saves a backup in ${place} ${when}, and keeps the last ${keep}.${keys}`;
 }
 

@@ -29,6 +29,8 @@ export interface BackupSettings {
   readonly target: Target;
   /** Null if the schedule is off. */
   readonly intervalSeconds: number | null;
+  /** The time of day from which the intervals count, as `HH:MM` in UTC. Without it, the last backup starts one. */
+  readonly at?: string | undefined;
   /** How many of its backups the member keeps. */
   readonly keep: number;
   /** The file with the passphrase of the key backup. Without it, the member saves no data keys. */
@@ -47,18 +49,20 @@ export interface BucketFlags {
 export interface ChangeFlags extends BucketFlags {
   readonly to?: string;
   readonly every?: string;
+  readonly at?: string;
   readonly keep?: string;
   readonly passphraseFile?: string;
   readonly keysTo?: string;
 }
 
 /** The period of `hypersync-backup@.timer`, and so the shortest interval. */
-export const TICK_SECONDS = 300;
+const TICK_SECONDS = 300;
 const DAY_SECONDS = 86_400;
 const MAX_INTERVAL_SECONDS = 366 * DAY_SECONDS;
 const MAX_KEEP = 10_000;
 const DEFAULT_KEEP = 7;
 const MAX_PATH_LENGTH = 512;
+const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 
 const isCredentials = (value: unknown): value is BucketCredentials =>
   isObject(value) && Object.values(value).every((item) => typeof item === 'string');
@@ -71,9 +75,11 @@ const isBucket = record<BucketTarget>({
   credentials: isCredentials,
 });
 const isPositive = (value: unknown): value is number => count(value) && value > 0;
+const isTimeOfDay = (value: unknown): value is string => typeof value === 'string' && TIME_OF_DAY.test(value);
 const isSettings = record<BackupSettings>({
   target: (value): value is Target => isFolder(value) || isBucket(value),
   intervalSeconds: nullable(isPositive),
+  at: optional(isTimeOfDay),
   keep: isPositive,
   passphraseFile: optional(text),
   keysTo: optional(text),
@@ -126,11 +132,19 @@ export async function changeSettings(
     throw usageError('--passphrase-file must name a file that each run can read.');
   if (keysTo !== undefined && isStoreLocation(keysTo))
     throw usageError('--keys-to must be a folder, because a bucket may keep versions that no erasure reaches.');
+  const intervalSeconds = flags.every === undefined ? present.intervalSeconds : parseInterval(flags.every);
+  const at = flags.at === undefined ? present.at : parseTimeOfDay(flags.at);
+  if (at !== undefined && intervalSeconds !== null && DAY_SECONDS % intervalSeconds && intervalSeconds % DAY_SECONDS)
+    throw usageError(
+      `Backups can keep to ${at} only if their interval divides a day, or is a number of days.`,
+      'Pass an interval such as --every 6h or --every 2d, or pass --at off.',
+    );
   return {
     passphraseFile:
       passphraseFile === undefined ? present.passphraseFile : absolute(context.environment, passphraseFile),
     keysTo: keysTo === undefined ? present.keysTo : folderTarget(context, keysTo, {}).location,
-    intervalSeconds: flags.every === undefined ? present.intervalSeconds : parseInterval(flags.every),
+    intervalSeconds,
+    at,
     keep: flags.keep === undefined ? present.keep : integerFlag(flags.keep, '--keep', { most: MAX_KEEP }),
     target: await targetOf(context, flags.to ?? present.target.location, flags, present.target),
   };
@@ -145,6 +159,31 @@ function parseInterval(given: string): number | null {
   throw usageError(
     `--every must be off or a time from 5m to 366d, such as 6h, not ${JSON.stringify(given.slice(0, 40))}.`,
   );
+}
+
+/** Returns undefined for `off`. */
+function parseTimeOfDay(given: string): string | undefined {
+  if (given === 'off') return undefined;
+  if (TIME_OF_DAY.test(given)) return given;
+  throw usageError(
+    `--at must be off or a time of day in UTC, such as 02:30, not ${JSON.stringify(given.slice(0, 40))}.`,
+  );
+}
+
+/** Whether the schedule asks for a backup, if the last one was taken at `lastAt`. Both times are in milliseconds. */
+export function isDue(
+  { intervalSeconds, at }: Pick<BackupSettings, 'intervalSeconds' | 'at'>,
+  lastAt: number,
+  now: number,
+): boolean {
+  if (intervalSeconds === null) return false;
+  // A backup that is dated in the future is no reason to wait, because the clock has then stepped.
+  if (lastAt > now) return true;
+  // Half a period of the timer keeps each backup from being later in the day than the one before.
+  if (at === undefined) return (now - lastAt) / 1000 >= intervalSeconds - TICK_SECONDS / 2;
+  const intervalOf = (time: number): number =>
+    Math.floor((time - Date.parse(`1970-01-01T${at}Z`)) / (1000 * intervalSeconds));
+  return intervalOf(lastAt) < intervalOf(now);
 }
 
 /** Returns the target at a location. `known` supplies what the flags and the environment leave open. */

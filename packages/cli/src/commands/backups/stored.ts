@@ -30,6 +30,12 @@ export interface DeleteFlags extends SourceFlags {
   readonly force?: boolean;
 }
 
+interface Chosen {
+  readonly source: Destination;
+  readonly backups: readonly Backup[];
+  readonly backup: Backup;
+}
+
 /** How long `latest` waits for a new cluster to get its ID. */
 const FOUNDING_SECONDS = 10;
 
@@ -60,6 +66,16 @@ export async function useBackup(
   const backup = choose(backups, { name, ownCluster, location: source.location });
   if (action === 'restore' && name !== 'latest' && flags.force !== true)
     await refuseOutdated(context, flags, source, backups, backup);
+  return useStored(context, flags, action, { source, backups, backup });
+}
+
+/** Verifies or restores one of the backups at a source. If it is damaged, the error names an intact one. */
+export async function useStored(
+  context: Context,
+  flags: RestoreFlags,
+  action: 'verify' | 'restore',
+  { source, backups, backup }: Chosen,
+): Promise<number> {
   const stored = {
     name: nameOf(backup),
     restoreDataKeys: () => restoreDataKeys(context, flags, source.location, backup),
@@ -90,18 +106,27 @@ async function refuseOutdated(
 ): Promise<void> {
   const paths = flags.from === undefined ? null : findBackupPaths(context, flags);
   const own = paths !== null && existsSync(paths.settings) ? await listOwn(context, paths, source) : null;
-  const newer = newerOfOthers([...backups, ...(own?.backups ?? [])], chosen);
-  if (newer.length === 0) return;
+  const all = [...backups, ...(own?.backups ?? [])];
+  if (newerOfOthers(all, chosen).length === 0) return;
   // A client without the REST API cannot rule out any of the clusters.
   const target = await askCluster(context, flags).catch(fallbackIf(isHyperSyncError, null));
-  const latest = newer.findLast(({ cluster }) => cluster !== target);
+  refuseSuperseded(all, chosen, target, (newer) => (backups.includes(newer) ? source : own!).location);
+}
+
+/** @throws HS-2947 if a cluster other than the chosen backup's and the target has later backups. */
+export function refuseSuperseded(
+  backups: readonly Backup[],
+  chosen: Backup,
+  target: string | null,
+  placeOf: (newer: Backup) => string,
+): void {
+  const latest = newerOfOthers(backups, chosen).findLast(({ cluster }) => cluster !== target);
   if (latest === undefined || chosen.cluster === target) return;
-  const place = backups.includes(latest) ? source.location : own?.location;
   throw new HyperSyncError(
     codes.restoreNeedsConsent,
-    `${place} has the newer backup ${nameOf(latest)}, from ${latest.at}, of a cluster that may have replaced that of backup ${nameOf(chosen)}. Nothing was restored.`,
+    `${placeOf(latest)} has the newer backup ${nameOf(latest)}, from ${latest.at}, of a cluster that may have replaced that of backup ${nameOf(chosen)}. Nothing was restored.`,
     {
-      hint: 'Name the newer backup; with the Helm chart, set restore.backup to it. If it is of an unrelated cluster, pass --force, or add that to restore.args.',
+      hint: 'Name the newer backup, or take the newest with latest --new-cluster. If it is of an unrelated cluster, pass --force.',
     },
   );
 }
@@ -189,12 +214,14 @@ async function forgetDeleted(
     await writeStatus(paths, { ...status, last: newest === undefined ? null : { ...last, at: Date.parse(newest.at) } });
 }
 
-async function askCluster(context: Context, flags: NodeFlags): Promise<string> {
+/** Returns the ID of the cluster, as the names of its backups have it. */
+export async function askCluster(context: Context, flags: NodeFlags): Promise<string> {
   const request = { authority: authorityOf(context, flags), waitSeconds: FOUNDING_SECONDS, mustBeReady: false };
   return (await awaitSeries(context, remoteOf(context, flags), request)).cluster;
 }
 
-async function openSource(context: Context, flags: SourceFlags): Promise<Destination> {
+/** Opens the place in `--from`, or else the destination of the schedule. */
+export async function openSource(context: Context, flags: SourceFlags): Promise<Destination> {
   if (flags.from === undefined) {
     const paths = requireBackupPaths(context, flags);
     const { target } = readSettings(paths);

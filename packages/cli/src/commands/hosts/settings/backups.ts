@@ -26,6 +26,7 @@ import { readOwnFile, type Attempt } from './read-file.ts';
 
 export interface SavedBackups {
   readonly intervalSeconds: number | null;
+  readonly at?: string;
   readonly keep: number;
   /** Null for the member's default folder. */
   readonly to: string | null;
@@ -46,6 +47,7 @@ interface SavedKeyBackup {
 /** The check of a host's saved backup settings. */
 export const SAVED_BACKUPS = record<SavedBackups>({
   intervalSeconds: nullable(count),
+  at: optional(anyText),
   keep: count,
   to: nullable(anyText),
   mount: optional(anyText),
@@ -83,10 +85,16 @@ export function captureBackups(
 ): { readonly saved: SavedBackups; readonly secrets: Secrets | null } | null {
   const { settings: file, home } = findBackupPaths(context, { config: node.configuration })!;
   if (!existsSync(file)) return null;
-  const { target, intervalSeconds, keep, passphraseFile, keysTo } = parseSettings(readOwnFile(file), file);
+  const { target, intervalSeconds, at, keep, passphraseFile, keysTo } = parseSettings(readOwnFile(file), file);
   const keys = keysTo === undefined ? { to: null } : { to: keysTo, ...knownMount(context, keysTo) };
   const to = target.location === home ? null : target.location;
-  const saved = { intervalSeconds, keep, to, ...(passphraseFile !== undefined && { keys }) };
+  const saved = {
+    intervalSeconds,
+    ...(at !== undefined && { at }),
+    keep,
+    to,
+    ...(passphraseFile !== undefined && { keys }),
+  };
   const ofKeys =
     passphraseFile === undefined
       ? null
@@ -139,8 +147,13 @@ async function applySchedule(
   saved: SavedBackups,
   secrets: Secrets,
 ): Promise<readonly string[]> {
-  const { intervalSeconds, keep, to, endpoint, region } = saved;
-  const flags = { to: paths.home, keep: String(keep), every: intervalSeconds === null ? 'off' : `${intervalSeconds}s` };
+  const { intervalSeconds, at = 'off', keep, to, endpoint, region } = saved;
+  const flags = {
+    to: paths.home,
+    keep: String(keep),
+    at,
+    every: intervalSeconds === null ? 'off' : `${intervalSeconds}s`,
+  };
   const settings = await changeSettings(context, flags, readSettings(paths));
   writeSettings(paths, settings);
   if (to === null) return [];
