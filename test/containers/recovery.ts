@@ -89,7 +89,7 @@ export class Recovery {
   #run(heading: string, block = 0): Promise<string> {
     const script = blocksOf(PAGE, heading)[block]!;
     return this.#release.run(
-      script.replaceAll('values.yaml', this.#valuesFile).replaceAll('secrets.yaml', `${this.#namespace}-secrets.yaml`),
+      script.replaceAll('values.yaml', this.#valuesFile).replaceAll('secrets.json', `${this.#namespace}-secrets.json`),
     );
   }
 }
