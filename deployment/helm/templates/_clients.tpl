@@ -41,7 +41,7 @@
 {{/* SecretSettings of owned.ts in the rollout package, as JSON. */}}
 {{- define "hypersync.secretSettings" -}}
 {{- $settings := include "hypersync.commonMarks" . | fromJson }}
-{{- $_ := set $settings "service" (print (include "hypersync.name" .) (ternary "-client" "-peers" .Values.service.enabled)) }}
+{{- $_ := set $settings "service" (include "hypersync.service" .) }}
 {{- $_ := set $settings "hasEtcd" (.Values.etcd.enabled | default false) }}
 {{- set $settings "clients" (include "hypersync.ownClients" . | fromJson) | toJson }}
 {{- end }}

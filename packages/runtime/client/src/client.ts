@@ -107,15 +107,15 @@ export class Client implements AsyncDisposable {
   readonly #idleLeases = new Set<number>();
   #closed: Promise<void> | undefined;
 
-  constructor(given: ConnectOptions) {
-    const options = checkConnectOptions(given);
-    this.#options = options;
+  constructor(options: ConnectOptions) {
+    this.#options = checkConnectOptions(options);
     const onProgress = (): void => {
       if (options.timeoutMs === undefined) this.#retrier.noteProgress();
       options.onProgress?.();
     };
-    this.#connection = connectionFor({ ...options, onProgress });
-    const leave = options.addresses.length > 1 ? (cause?: HyperSyncError) => this.#connection.leave(cause) : null;
+    this.#connection = connectionFor({ ...this.#options, onProgress });
+    const { addresses } = this.#options;
+    const leave = addresses.length > 1 ? (cause?: HyperSyncError) => this.#connection.leave(cause) : null;
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     const random = options.random ?? systemRandom;
     this.#dispatcher = new Dispatcher(this.#connection, this.#retrier, random, options.session ?? NEW_SESSION);

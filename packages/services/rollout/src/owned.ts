@@ -1,7 +1,6 @@
 /** @file The objects that the rollout creates itself, because they must outlast the Helm release. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeSecret, ensure, NOT_PRUNED, update, type DataObject, type Entries } from './kubernetes.ts';
-import { labelsOf, type Settings } from './record.ts';
 
 /** The user's labels and annotations for an object. */
 export interface Marks {
@@ -25,7 +24,10 @@ export interface OpenSecret {
 }
 
 /** A release. Without `secrets`, the labels and annotations of its objects stay as they are. */
-type Owner = Pick<Settings, 'name' | 'secrets'>;
+interface Owner {
+  readonly name: string;
+  readonly secrets?: SecretSettings;
+}
 
 /** A merge patch, in which null removes an entry. */
 type Patch = Readonly<Record<string, string | null>>;
@@ -35,10 +37,12 @@ type Patch = Readonly<Record<string, string | null>>;
  * tools. Unlike `managedFields`, it survives when the object is saved and applied again.
  */
 const FROM_VALUES = 'hypersync/from-values';
+const APPLICATION = 'app.kubernetes.io/name';
+const INSTANCE = 'app.kubernetes.io/instance';
 
 /** Returns the ConfigMap `<name>-cluster`, which it creates if necessary. Throws if that is not this release's. */
-export function openRecord(settings: Settings): Promise<DataObject> {
-  return open('configmaps', settings, 'cluster');
+export function openRecord(owner: Owner): Promise<DataObject> {
+  return open('configmaps', owner, 'cluster');
 }
 
 /** Reads the Secret `<name>-<suffix>`, which it creates if necessary. Throws if that is not this release's. */
@@ -85,7 +89,7 @@ async function open(
 
 /** Only the labels count, so that an object that was saved from a lost namespace is recognized in a new one. */
 function checkOwner(kind: string, { metadata }: DataObject, name: string): void {
-  const { 'app.kubernetes.io/name': application, 'app.kubernetes.io/instance': instance } = metadata.labels ?? {};
+  const { [APPLICATION]: application, [INSTANCE]: instance } = metadata.labels ?? {};
   if (application === 'hypersync' && instance === name) return;
   const other = application === 'hypersync' && instance ? `the release ${instance}` : 'another application';
   const remedy = metadata.name.startsWith(`${name}-client-`) ? 'Rename the client.' : 'Set fullnameOverride.';
@@ -103,7 +107,7 @@ function marksOf({ name, secrets }: Owner, own?: Marks): Marks {
   for (const [key, options] of Object.entries(NOT_PRUNED))
     if (key in annotations) annotations[key] = [...new Set(`${options},${annotations[key]}`.split(','))].join();
   return {
-    labels: { ...labels, ...labelsOf(name) },
+    labels: { ...labels, [APPLICATION]: 'hypersync', [INSTANCE]: name },
     annotations: { ...annotations, ...(keys.length > 0 && { [FROM_VALUES]: keys.sort().join(' ') }) },
   };
 }
