@@ -119,7 +119,7 @@ backups:
   to: ""
   # The time between two backups, such as `30m`, `6h` or `1d`, or `off`.
   every: 1d
-  # A time of day in UTC, such as `"02:30"`, from which the intervals count.
+  # A time of day in UTC, such as `"02:30"`, from which the intervals count. `every` must then divide a day, or be days.
   at: ""
   # The number of backups to keep.
   keep: 7
@@ -145,7 +145,7 @@ restore:
   # The backup from which a new cluster starts. The default is the newest. Give a name that `hypersync backups list`
   # shows, or `none` to start empty. A backup is never restored into a cluster that exists.
   backup: ""
-  # Where that backup is. The default is `backups.to`. A bucket takes its endpoint, region and credentials from `backups`.
+  # A place to search besides `backups.to`. A bucket takes its endpoint, region and credentials from `backups`.
   from: ""
   # Further arguments of `hypersync backups restore`.
   args: [--exact]

@@ -56,6 +56,17 @@ describe("the chart's objects", () => {
     }
   });
 
+  it('have names of their own that Kubernetes accepts, also for two long names that start alike', () => {
+    const values = { ...ALL_VALUES, podMonitor: { enabled: true }, prometheusRule: { enabled: true } };
+    const objects = ['b', 'c'].flatMap((end) =>
+      objectsIn(template({ ...values, fullnameOverride: 'a'.repeat(51) + end })),
+    );
+    expect(new Set(objects.map(({ kind, metadata }) => kind + metadata.name)).size).toBe(objects.length);
+    const longest: Record<string, number> = { CronJob: 52, StatefulSet: 52, Job: 63, Service: 63 };
+    for (const { kind, metadata } of objects)
+      expect(metadata.name.length, kind).toBeLessThanOrEqual(longest[kind] ?? 253);
+  });
+
   it("include a test pod that has a client's token, and is no member", () => {
     const folder = copyChart('.');
     writeFileSync(join(folder, 'templates/test.yaml'), '{{ include "hypersync.testPod" . }}');
