@@ -43,6 +43,8 @@ it.for(['raft', 'gossip'])('one command serves the first start of %s and its rec
     expect(await a.cli(start)).toMatchObject({ reason: 'not-new' });
   });
   await inServedCluster({ ...options, nodes: ['a', 'b'] }, async ({ members: [a] }) => {
-    expect(await a.cli(start)).toMatchObject({ action: 'restore', entries: 1 });
+    const { file } = await a.cli(start);
+    // A restore that was interrupted is repeated, here by its name.
+    expect(await a.cli(start.replace('latest', file))).toMatchObject({ action: 'restore', file, entries: 1 });
   });
 });
