@@ -4,11 +4,13 @@ import { parse } from 'yaml';
 import { ALL_VALUES } from '../../deployment/test/chart/values.ts';
 import { blocksOf } from '../e2e/harness/manual.ts';
 import { printedCommands } from '../harness/printed-commands.ts';
+import { Application } from './application.ts';
 import { checkDiscoveryFollowsPods } from './discovery.ts';
 import { checkHandover, GitOps, unpackChart } from './gitops.ts';
 import { Cluster } from './harness/cluster.ts';
 import { IMAGE } from './harness/image.ts';
 import { SLOW_RAFT, Workload } from './harness/workload.ts';
+import { BACKUP_VALUES, Recovery } from './recovery.ts';
 import { manual, Release } from './release.ts';
 import { checkChartIsValid, checkKustomizeOverlay, checkRegistryChart } from './validation.ts';
 
@@ -41,19 +43,22 @@ const step = (title: string, body: () => Promise<void>) => it(title, { concurren
 
 scenario('a release that follows the manual', () => {
   let release: Release;
+  let application: Application;
+  let recovery: Recovery;
   let workload: Workload | undefined;
   afterAll(() => workload?.[Symbol.asyncDispose]());
   const ask = (options = '') =>
-    `curl -so /dev/null -w '%{http_code}' --cacert ca.crt ${options} https://hypersync-0.hypersync-peers.default.svc.cluster.local:8443/v1/cluster`;
+    `curl -so /dev/null -w '%{http_code}' --cacert ca.crt ${options} https://hypersync-0.hypersync-peers.store.svc.cluster.local:8443/v1/cluster`;
 
   step('installs with one command, and admits only its clients', async () => {
-    release = await Release.prepare(cluster, 'default');
-    const values = { config: { protocol: { config: SLOW_RAFT } }, rollout: { minReadySeconds: 1 } };
+    release = await Release.prepare(cluster, 'store');
+    application = await Application.prepare(cluster, 'store');
+    const values = { ...application.values, config: { protocol: { config: SLOW_RAFT } }, rollout: { minReadySeconds: 1 } };
     cluster.write('light.yaml', JSON.stringify(values));
     const installed = await release.run(manual('Install').replace('--wait ', '--values light.yaml --wait '));
-    expect(installed).toMatch(/hypersync-client\.default\.svc\.cluster\.local.*raft/s);
+    expect(installed).toMatch(/hypersync-client\.store\.svc\.cluster\.local.*raft/s);
     expect(await release.run(manual('Install', 1))).toContain('Every pod is current and ready.');
-    expect(JSON.parse(await release.run(manual('Connect')))).toMatchObject({ mayStillFail: 1 });
+    expect(JSON.parse(await release.run(manual('Connect').replace('.default.', '.store.')))).toMatchObject({ mayStillFail: 1 });
     expect(await release.run(`${ask()}; ${ask('--oauth2-bearer "$(cat token)"')}`)).toBe('401200');
     // The other pods were created when the first had installed, and were told its release.
     const created = (await release.pods('.metadata.creationTimestamp')).map(Date.parse);
@@ -61,7 +66,8 @@ scenario('a release that follows the manual', () => {
     expect(Math.min(...created.slice(1))).toBeGreaterThanOrEqual(Date.parse(installedAt!));
     await release.inPod(0, 'propose color blue');
     const files = { ca: 'ca.crt', certificate: 'tls.crt', key: 'tls.key' };
-    workload = await Workload.start(cluster, { addresses: ['hypersync-client:7100'], ...files });
+    workload = await Workload.start(cluster, { addresses: ['hypersync-client.store.svc:7100'], ...files });
+    await release.run('helm test hypersync');
   });
 
   step('upgrades and rolls back', async () => {
@@ -91,6 +97,30 @@ scenario('a release that follows the manual', () => {
     const volume = 'jsonpath={.status.initContainerStatuses[0].state.terminated.message}';
     expect(await release.run(`kubectl get pod hypersync-${ordinal} --output '${volume}'`)).toMatch(/^blank /);
     expect(await release.inPod(ordinal, 'read color')).toBe('blue');
+  });
+
+  step('expands the volumes, and refuses a smaller size and a loss without consent, all without a restart', async () => {
+    const before = await release.pods();
+    await release.run(manual('Enlarge the volumes'));
+    const sizes = await release.run("kubectl get pvc --output 'jsonpath={.items[*].spec.resources.requests.storage}'");
+    expect(sizes).toBe('20Gi 20Gi 20Gi 1Gi 1Gi 1Gi');
+    await expect(release.run(`${UPGRADE} --set storage.data=9Gi`)).rejects.toThrow('cannot shrink');
+    cluster.write('crdt.yaml', JSON.stringify({ mechanism: 'crdt', config: { protocol: { config: null } } }));
+    await expect(release.run(`${UPGRADE} --values crdt.yaml --wait --wait-for-jobs`)).rejects.toThrow('Job Failed');
+    expect(await release.message()).toMatch(/would lose: total order.*allowWeaker to crdt/);
+    expect(await release.pods()).toEqual(before);
+  });
+
+  step("goes from Basic and raft to PRO and paxos while the guide's application writes", async () => {
+    await application.start();
+    recovery = new Recovery(cluster, release, 'store', 'store.yaml');
+    await recovery.attachVolume();
+    cluster.write('pro.jwt', await cluster.vendor.license('PRO'));
+    cluster.write('backups.yaml', JSON.stringify(BACKUP_VALUES));
+    await release.run(manual('Change the mechanism').replace('--wait ', '--values backups.yaml --wait '));
+    expect(await release.inPod(0, 'migrate status')).toContain('runs paxos');
+    await application.untilWrites();
+    expect((await application.report()).longestGapSeconds).toBeLessThan(LONGEST_GAP_SECONDS);
   });
 
   step('scales to 1 and 3 with Helm, and to 2 with kubectl, without restarting a pod', async () => {
@@ -149,7 +179,7 @@ scenario('a release that follows the manual', () => {
     const before = await release.pods();
     await release.run(`${UPGRADE} --set replicas=2,certificates.lifetime=1h,clients.admin=read`);
     await release.until(`[ "$(${ask('--cert tls.crt --key tls.key')})" = 401 ]`);
-    const served = await release.run('openssl s_client -connect hypersync-0.hypersync-peers:8443 | openssl x509');
+    const served = await release.run('openssl s_client -connect hypersync-0.hypersync-peers.store.svc:8443 | openssl x509');
     expect(new X509Certificate(served).validToDate.getTime()).toBeLessThanOrEqual(Date.now() + 3_600_000);
     expect(await release.pods()).toEqual(before);
   });
@@ -165,7 +195,36 @@ scenario('a release that follows the manual', () => {
     await release.run(printedCommands(advice, 'recover from')[0]);
     await release.untilReady(1);
     expect(await release.inPod(1, 'read color')).toBe('blue');
-    await release.run(manual('Uninstall') + manual('Uninstall', 1));
+  });
+
+  step('keeps its pods when the StatefulSet is made anew', async () => {
+    const before = await release.pods();
+    await release.run(`
+      kubectl delete statefulset hypersync --cascade=orphan
+      ${UPGRADE} --set storage.data=30Gi --wait --wait-for-jobs`);
+    expect(await release.pods()).toEqual(before);
+  });
+
+  step('comes back with the same values after two losses of its namespace, and so does the application', async () => {
+    const token = () =>
+      cluster.run("kubectl get secret --namespace shop hypersync-client-shop.store --output 'jsonpath={.data.token}'");
+    const before = await token();
+    await release.run('helm get values hypersync --output yaml >store.yaml');
+    await recovery.saveSecrets();
+    for (const loss of [1, 2]) {
+      await application.untilWrites();
+      const { key } = (await application.report()).writes.at(-1)!;
+      const backup = await recovery.takeBackup();
+      await recovery.loseNamespace();
+      if (loss === 2) expect(await recovery.listWithoutCluster()).toContain(backup);
+      // Another member's backup of the same cluster may be later.
+      expect(await recovery.recover()).toContain(backup.split('/')[0]);
+      expect(await release.inPod(1, `read ${key}`)).toContain('teapot');
+    }
+    await application.untilWrites();
+    expect([await token(), (await application.report()).restarts]).toEqual([before, 0]);
+    expect(await release.inPod(0, 'migrate status')).toContain('runs paxos');
+    await release.run(`${manual('Uninstall')}${manual('Uninstall', 1)}kubectl delete namespace shop --wait=false`);
   });
 });
 
@@ -183,14 +242,16 @@ scenario('a single member under Kustomize', () => {
     extraVolumes: [{ name: 'backups', persistentVolumeClaim: { claimName: 'backups' } }],
     extraVolumeMounts: [{ name: 'backups', mountPath: '/backups' }],
   };
-  let restore = {};
-  const apply = async (changes: object = {}) => {
-    cluster.write('mine.yaml', JSON.stringify({ ...values, restore, ...changes }));
+  const startApplying = async (changes: object = {}) => {
+    cluster.write('mine.yaml', JSON.stringify({ ...values, ...changes }));
     await release.run(manual('Without a Helm release'));
+  };
+  const apply = async (changes: object = {}) => {
+    await startApplying(changes);
     await release.untilRolledOut();
   };
 
-  step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
+  step('fails its Job with the reason if the first pod cannot start', async () => {
     release = await Release.prepare(cluster, 'ours');
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     await cluster.create(
@@ -201,17 +262,23 @@ scenario('a single member under Kustomize', () => {
       kubectl label node sandbox topology.kubernetes.io/zone=a
       kubectl create secret generic license --from-file=license.jwt
       cp -r deployment/kustomize mine`);
+    await startApplying({ mechanism: 'paxos' });
+    await release.run('kubectl wait job --all --for condition=Failed --timeout 10m');
+    const log = await release.run('kubectl logs --selector app.kubernetes.io/name=hypersync-rollout --tail 1');
+    expect(log).toMatch(/^error: .*exits with 78.*"paxos"/);
+  });
+
+  step('founds no second cluster on a blank volume, but a new StatefulSet starts from the newest backup', async () => {
     await apply();
     await release.run('kubectl auth can-i watch endpointslices --as system:serviceaccount:ours:hypersync');
     await release.inPod(0, 'propose color blue');
 
     // The pod takes its first backup by itself.
     await release.until('kubectl exec hypersync-0 --container backups -- hypersync backups list | grep hypersync-0/1');
-    const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
+    await release.run('kubectl exec hypersync-0 --container backups -- hypersync backups run');
     await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
     await release.untilRolloutSays('no quorum to readmit');
     await release.run('kubectl delete --kustomize mine --cascade=foreground');
-    restore = { backup };
     await apply();
     expect(await release.inPod(0, 'read color')).toBe('blue');
   });
@@ -273,7 +340,7 @@ scenario('a single member under Kustomize', () => {
 scenario('a release whose manifests a GitOps tool keeps applying', () => {
   let release: Release;
   let gitOps: GitOps;
-  const first = { image, replicas: 4, mechanism: 'simple-bft', rollout: { minReadySeconds: 1 } };
+  const first = { image, replicas: 4, rollout: { minReadySeconds: 1 } };
   // Nothing listens on that port of the pods, and the Secret does not exist yet.
   const backups = { to: 's3://backups/shop', endpoint: 'https://127.0.0.1:9', credentialsSecret: 'bucket' };
   const commit = (replicas: number) => gitOps.commit('deployment/helm', { ...first, backups, replicas });
@@ -284,7 +351,7 @@ scenario('a release whose manifests a GitOps tool keeps applying', () => {
     release = await Release.prepare(cluster, 'gitops');
     gitOps = new GitOps(cluster, release);
     await unpackChart(cluster, RELEASE_050, 'gitops-chart');
-    await gitOps.commit('gitops-chart', first);
+    await gitOps.commit('gitops-chart', { ...first, mechanism: 'simple-bft' });
     await release.untilRolloutSays('Every pod is current');
     await release.inPod(0, 'propose color blue');
     const [pods, before] = [await release.pods(), await epoch()];
@@ -315,6 +382,18 @@ scenario('a release whose manifests a GitOps tool keeps applying', () => {
       expect(await gitOps.generationAfterTwoRounds()).toBe(generation);
     }
     expect(await release.pods()).toEqual(pods);
+  });
+
+  step('restarts one member at a time when the StatefulSet is made anew', async () => {
+    const [[oldest], uid] = [await release.pods(), await release.statefulSet('.metadata.uid')];
+    await release.run('kubectl delete statefulset hypersync --cascade=orphan --wait=false');
+    await release.until(`kubectl get configmap hypersync-cluster --output 'jsonpath={.data.observed}' | grep -v ${uid}`);
+    await release.untilRolledOut();
+    expect((await release.pods())[0]).toBe(oldest);
+    const created = await release.pods('.metadata.creationTimestamp');
+    const started = await release.pods('.status.containerStatuses[?(@.name=="node")].state.running.startedAt');
+    const times = [1, 2, 3].flatMap((ordinal) => [created[ordinal]!, started[ordinal]!]);
+    expect(times).toEqual(times.toSorted());
   });
 
   step('has kept every member in service while its backups failed, and reports the failure', async () => {

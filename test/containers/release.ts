@@ -70,6 +70,11 @@ export class Release {
     await this.run(`timeout 600 bash -c ${quote(script)}`);
   }
 
+  /** Returns what the rollout is doing, or why it is blocked. */
+  message(): Promise<string> {
+    return this.run(manual('If Helm fails'));
+  }
+
   async untilRolloutSays(text: string): Promise<void> {
     await this.until(`kubectl get configmap/hypersync-cluster --output 'jsonpath={.data.message}' | grep '${text}'`);
   }

@@ -11,6 +11,7 @@ spec:
     - from: [{ podSelector: { matchLabels: {{ $members }} } }]
     - from:
         - podSelector: { matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }} }
+        - podSelector: { matchLabels: {{ include "hypersync.selector" (list . "hypersync-test") }} }
         {{- range .Values.networkPolicy.monitors }}
         - {{ toJson . }}
         {{- end }}

@@ -241,7 +241,7 @@ describe('the Helm chart', () => {
 
   it('admits nobody through an empty list of clients', () => {
     const { ingress } = render({ networkPolicy: { enabled: true, clients: [] } }).get('NetworkPolicy').spec;
-    expect(ingress).toMatchObject([{ from: [{ podSelector: {} }] }, { from: [{}], ports: [{ port: 8443 }] }]);
+    expect(ingress).toMatchObject([{ from: [{ podSelector: {} }] }, { from: [{}, {}], ports: [{ port: 8443 }] }]);
   });
 
   it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {

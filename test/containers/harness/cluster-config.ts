@@ -184,6 +184,8 @@ export const STORAGE_CLASS = {
   kind: 'StorageClass',
   metadata: { name: 'local', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
   provisioner: 'kubernetes.io/no-provisioner',
+  // Nothing expands a volume, but each has more capacity than a claim asks for.
+  allowVolumeExpansion: true,
 };
 
 /** Returns a local volume. Unlike a hostPath volume, it gets the pod's fsGroup, as a cloud's disk does. */

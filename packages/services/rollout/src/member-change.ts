@@ -1,5 +1,5 @@
 import { messageOf } from './https.ts';
-import type { Step } from './plan.ts';
+import type { Failure, Step } from './plan.ts';
 
 const RETRY_MS = 3000;
 /** After this many failures in a row, a refusal is unlikely to end by itself, so it is retried less often. */
@@ -15,13 +15,6 @@ export class Refusal extends Error {
     super(message);
     this.kind = kind;
   }
-}
-
-/** Why the last change has failed. */
-export interface Failure {
-  readonly message: string;
-  readonly isLasting: boolean;
-  readonly isUnfit?: boolean;
 }
 
 /** Runs one change of the cluster at a time, in the background, because a new member may take long to catch up. */

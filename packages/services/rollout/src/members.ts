@@ -117,7 +117,7 @@ export async function planEpoch([first]: readonly MemberApi[], target: object): 
   return first.post('/v1/cluster/migration/plan', target);
 }
 
-/** Starts a migration. Under a Byzantine mechanism, members do not trust a relayed request, so each of them is asked. */
+/** Starts a migration. Byzantine members do not trust a relayed request, so each of them is asked. */
 export async function startEpoch(apis: readonly MemberApi[], { askers }: MigrationPlan, target: object): Promise<void> {
   const asked = askers > 1 ? apis : apis.slice(0, 1);
   try {

@@ -2,7 +2,6 @@
 import { mayStop } from '@hypersync/base/may-stop';
 import { areAllUp, type Health } from './health.ts';
 import type { LicenseProblem } from './license.ts';
-import type { Failure } from './member-change.ts';
 import { hasInstalled, type Pod } from './pods.ts';
 import { isBeyondReplicas, ordinalOf, podNames, type Obstacle, type Settings } from './record.ts';
 
@@ -12,6 +11,14 @@ export interface ClusterHealth extends Health {
   readonly isMigrating: boolean;
   readonly needsRaise: boolean;
   readonly minMembers: number;
+}
+
+/** Why the last change of the members or the mechanism has failed. */
+export interface Failure {
+  readonly message: string;
+  readonly isLasting: boolean;
+  /** Whether it may succeed with other pods or members. */
+  readonly isUnfit?: boolean;
 }
 
 /** Everything on which the next step depends. */
@@ -126,7 +133,7 @@ function migrate(facts: Facts): Step | null {
   if (health.isMigrating || held.length > 0) return waiting('Waiting for a change of the cluster to end.');
   return {
     kind: 'migrate',
-    message: `Migrating the cluster to ${migration.mechanism} and the settings in the values.`,
+    message: `Asking the cluster to run ${migration.mechanism} as the values say.`,
   };
 }
 

@@ -137,8 +137,8 @@ export function nodeStateOf(pod: PodObject): Pod['node'] {
 }
 
 /**
- * Returns the release that a pod has installed, under each of its keys in templates/releases.yaml. An older image reports
- * no release.
+ * Returns the release that a pod has installed, under each of its keys in templates/releases.yaml. An older image
+ * reports no release.
  */
 export function releaseOf(pod: PodObject): Entries {
   const release = resultOf(pod, 'install') ?? '';
@@ -169,13 +169,11 @@ function failureOf(container: ContainerStatus): Obstacle | null {
   const exit = lastExitOf(container);
   if (ready || restartCount < CRASHES || exit === undefined || exit.exitCode === 0) return null;
   // The message is the end of the container's log.
-  const error = /^error\b[^]*/im
-    .exec(exit.message ?? '')?.[0]
-    .replaceAll(/\s+/g, ' ')
-    .trim();
+  const parts = (exit.message ?? '').split(/^(?=error\b)/im);
+  const error = parts.findLast((part) => /^error\b/i.test(part))?.replaceAll(/\s+/g, ' ');
   // A container that runs again may be about to succeed.
   const mayPass = state.running !== undefined || TEMPORARY_EXITS.includes(exit.exitCode);
-  const said = error?.slice(0, 600) ?? `${exit.reason} ${exit.message?.trim().split('\n').at(-1) ?? ''}`.trim();
+  const said = error?.trim().slice(0, 1000) ?? `${exit.reason} ${exit.message?.trim().split('\n').at(-1) ?? ''}`.trim();
   return {
     kind: mayPass ? 'failing' : 'blocked',
     message: `its container ${name} exits with ${exit.exitCode}: ${said}`,

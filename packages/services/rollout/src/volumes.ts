@@ -30,8 +30,8 @@ export async function listClaims(name: string): Promise<readonly Claim[]> {
 }
 
 /**
- * Asks for the wanted size of every smaller claim of these pods, and returns why a volume is not yet as wanted. A larger
- * claim is accepted, because an operator or a tool may have expanded it.
+ * Asks for the wanted size of every smaller claim of these pods, and returns why a volume is not yet as wanted. A
+ * larger claim is accepted, because an operator or a tool may have expanded it.
  */
 export async function expandVolumes(
   claims: readonly Claim[],
