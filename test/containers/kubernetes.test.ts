@@ -53,12 +53,18 @@ scenario('a release that follows the manual', () => {
   step('installs with one command, and admits only its clients', async () => {
     release = await Release.prepare(cluster, 'store');
     application = await Application.prepare(cluster, 'store');
-    const values = { ...application.values, config: { protocol: { config: SLOW_RAFT } }, rollout: { minReadySeconds: 1 } };
+    const values = {
+      ...application.values,
+      config: { protocol: { config: SLOW_RAFT } },
+      rollout: { minReadySeconds: 1 },
+    };
     cluster.write('light.yaml', JSON.stringify(values));
     const installed = await release.run(manual('Install').replace('--wait ', '--values light.yaml --wait '));
     expect(installed).toMatch(/hypersync-client\.store\.svc\.cluster\.local.*raft/s);
     expect(await release.run(manual('Install', 1))).toContain('Every pod is current and ready.');
-    expect(JSON.parse(await release.run(manual('Connect').replace('.default.', '.store.')))).toMatchObject({ mayStillFail: 1 });
+    expect(JSON.parse(await release.run(manual('Connect').replace('.default.', '.store.')))).toMatchObject({
+      mayStillFail: 1,
+    });
     expect(await release.run(`${ask()}; ${ask('--oauth2-bearer "$(cat token)"')}`)).toBe('401200');
     // The other pods were created when the first had installed, and were told its release.
     const created = (await release.pods('.metadata.creationTimestamp')).map(Date.parse);
@@ -99,17 +105,22 @@ scenario('a release that follows the manual', () => {
     expect(await release.inPod(ordinal, 'read color')).toBe('blue');
   });
 
-  step('expands the volumes, and refuses a smaller size and a loss without consent, all without a restart', async () => {
-    const before = await release.pods();
-    await release.run(manual('Enlarge the volumes'));
-    const sizes = await release.run("kubectl get pvc --output 'jsonpath={.items[*].spec.resources.requests.storage}'");
-    expect(sizes).toBe('20Gi 20Gi 20Gi 1Gi 1Gi 1Gi');
-    await expect(release.run(`${UPGRADE} --set storage.data=9Gi`)).rejects.toThrow('cannot shrink');
-    cluster.write('crdt.yaml', JSON.stringify({ mechanism: 'crdt', config: { protocol: { config: null } } }));
-    await expect(release.run(`${UPGRADE} --values crdt.yaml --wait --wait-for-jobs`)).rejects.toThrow('Job Failed');
-    expect(await release.message()).toMatch(/would lose: total order.*allowWeaker to crdt/);
-    expect(await release.pods()).toEqual(before);
-  });
+  step(
+    'expands the volumes, and refuses a smaller size and a loss without consent, all without a restart',
+    async () => {
+      const before = await release.pods();
+      await release.run(manual('Enlarge the volumes'));
+      const sizes = await release.run(
+        "kubectl get pvc --output 'jsonpath={.items[*].spec.resources.requests.storage}'",
+      );
+      expect(sizes).toBe('20Gi 20Gi 20Gi 1Gi 1Gi 1Gi');
+      await expect(release.run(`${UPGRADE} --set storage.data=9Gi`)).rejects.toThrow('cannot shrink');
+      cluster.write('crdt.yaml', JSON.stringify({ mechanism: 'crdt', config: { protocol: { config: null } } }));
+      await expect(release.run(`${UPGRADE} --values crdt.yaml --wait --wait-for-jobs`)).rejects.toThrow('Job Failed');
+      expect(await release.message()).toMatch(/would lose: total order.*allowWeaker to crdt/);
+      expect(await release.pods()).toEqual(before);
+    },
+  );
 
   step("goes from Basic and raft to PRO and paxos while the guide's application writes", async () => {
     await application.start();
@@ -179,7 +190,9 @@ scenario('a release that follows the manual', () => {
     const before = await release.pods();
     await release.run(`${UPGRADE} --set replicas=2,certificates.lifetime=1h,clients.admin=read`);
     await release.until(`[ "$(${ask('--cert tls.crt --key tls.key')})" = 401 ]`);
-    const served = await release.run('openssl s_client -connect hypersync-0.hypersync-peers.store.svc:8443 | openssl x509');
+    const served = await release.run(
+      'openssl s_client -connect hypersync-0.hypersync-peers.store.svc:8443 | openssl x509',
+    );
     expect(new X509Certificate(served).validToDate.getTime()).toBeLessThanOrEqual(Date.now() + 3_600_000);
     expect(await release.pods()).toEqual(before);
   });
@@ -387,7 +400,9 @@ scenario('a release whose manifests a GitOps tool keeps applying', () => {
   step('restarts one member at a time when the StatefulSet is made anew', async () => {
     const [[oldest], uid] = [await release.pods(), await release.statefulSet('.metadata.uid')];
     await release.run('kubectl delete statefulset hypersync --cascade=orphan --wait=false');
-    await release.until(`kubectl get configmap hypersync-cluster --output 'jsonpath={.data.observed}' | grep -v ${uid}`);
+    await release.until(
+      `kubectl get configmap hypersync-cluster --output 'jsonpath={.data.observed}' | grep -v ${uid}`,
+    );
     await release.untilRolledOut();
     expect((await release.pods())[0]).toBe(oldest);
     const created = await release.pods('.metadata.creationTimestamp');

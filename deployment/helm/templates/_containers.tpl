@@ -56,6 +56,10 @@ envFrom: {{ toJson . }}
 - { name: HYPERSYNC_CHANNEL, value: {{ $channel | quote }} }
 - name: HYPERSYNC_REVISION_RELEASE
   valueFrom: { configMapKeyRef: { name: "{{ include "hypersync.name" . }}-releases", key: {{ $entry }}, optional: true } }
+# A change of tier keeps the release, also in a pod that has lost its installation and is the first of the new tier.
+- name: HYPERSYNC_CLUSTER_RELEASE
+  {{- $entry = printf "revision-%d-%s" (int64 .Values.revision) (list $release $channel | toJson | sha256sum | trunc 8) }}
+  valueFrom: { configMapKeyRef: { name: "{{ include "hypersync.name" . }}-releases", key: {{ $entry }}, optional: true } }
 # The rollout reads the release from the container's termination message.
 - { name: HYPERSYNC_RELEASE_FILE, value: /dev/termination-log }
 - { name: HYPERSYNC_ALLOW_LOSS, value: {{ .Values.allowLoss | quote }} }
