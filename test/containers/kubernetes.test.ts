@@ -276,7 +276,10 @@ scenario('a single member under Kustomize', () => {
       kubectl create secret generic license --from-file=license.jwt
       cp -r deployment/kustomize mine`);
     await startApplying({ mechanism: 'paxos' });
-    await release.run('kubectl wait job --all --for condition=Failed --timeout 10m');
+    // The overlay leaves the Job out, which Argo CD would apply.
+    await release.run(`
+      kubectl apply --filename mine/chart.yaml --selector app.kubernetes.io/name=hypersync-rollout
+      kubectl wait job --all --for condition=Failed --timeout 10m`);
     const log = await release.run('kubectl logs --selector app.kubernetes.io/name=hypersync-rollout --tail 1');
     expect(log).toMatch(/^error: .*exits with 78.*"paxos"/);
   });

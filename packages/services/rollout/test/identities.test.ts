@@ -27,14 +27,15 @@ function merged(present: unknown, patch: unknown): unknown {
 
 beforeEach(async () => {
   [objects, writes] = [{}, 0];
-  const server = http.createServer(async (request, response) => {
+  const answer = async (request: http.IncomingMessage, response: http.ServerResponse) => {
     const [, path = ''] = /namespaces\/([^?]+)/.exec(request.url!)!;
     if (request.method === 'PATCH') {
       objects[path] = merged(objects[path], await json(request)) as DataObject;
       writes++;
     }
     response.writeHead(path in objects ? 200 : 404).end(JSON.stringify(objects[path] ?? {}));
-  });
+  };
+  const server = http.createServer((request, response) => void answer(request, response));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   vi.stubEnv('KUBERNETES_SERVICE_HOST', '127.0.0.1');
   vi.stubEnv('KUBERNETES_SERVICE_PORT', String((server.address() as AddressInfo).port));
