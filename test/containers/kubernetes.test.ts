@@ -147,7 +147,7 @@ scenario('a release that follows the manual', () => {
     expect(await release.members()).toHaveLength(1);
 
     // One pod returns to a damaged installation. The other is blank, and must not install the channel's newer release.
-    const installation = await cluster.claimFolder('installation-hypersync-1');
+    const installation = await cluster.claimFolder('installation-hypersync-1', 'store');
     await release.run(`find -L '${installation}/current/plugins/gossip' -name '*js' -exec truncate -s 100 {} +`);
     await release.run('kubectl delete pvc data-hypersync-2 installation-hypersync-2');
     await scale(0, 3);
