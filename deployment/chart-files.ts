@@ -32,7 +32,19 @@ function catalog(): object {
   return {
     tiers: tiers!.map(({ id, name }) => ({ id, name, needsLicense: needsLicense(id) })),
     mechanisms: Object.fromEntries(mechanisms!.map(({ id }) => [id, sizesOf(id)])),
+    settings: keysOf(JSON.parse(read('../schemas/node-configuration.schema.json')).properties.consensus),
   };
+}
+
+interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: unknown;
+}
+
+/** Returns the tree of the keys that a schema allows. An empty object stands for a value whose keys are not limited. */
+function keysOf({ properties = {}, additionalProperties }: Schema): object {
+  const entries = additionalProperties === false ? Object.entries(properties) : [];
+  return Object.fromEntries(entries.map(([key, schema]) => [key, keysOf(schema)]));
 }
 
 /** Keeps the README's introduction, and replaces its table of values. */

@@ -105,22 +105,18 @@ scenario('a release that follows the manual', () => {
     expect(await release.inPod(ordinal, 'read color')).toBe('blue');
   });
 
-  step(
-    'expands the volumes, and refuses a smaller size and a loss without consent, all without a restart',
-    async () => {
-      const before = await release.pods();
-      await release.run(manual('Enlarge the volumes'));
-      const sizes = await release.run(
-        "kubectl get pvc --output 'jsonpath={.items[*].spec.resources.requests.storage}'",
-      );
-      expect(sizes).toBe('20Gi 20Gi 20Gi 1Gi 1Gi 1Gi');
-      await expect(release.run(`${UPGRADE} --set storage.data=9Gi`)).rejects.toThrow('cannot shrink');
-      cluster.write('crdt.yaml', JSON.stringify({ mechanism: 'crdt', config: { protocol: { config: null } } }));
-      await expect(release.run(`${UPGRADE} --values crdt.yaml --wait --wait-for-jobs`)).rejects.toThrow('Job Failed');
-      expect(await release.message()).toMatch(/would lose: total order.*allowWeaker to crdt/);
-      expect(await release.pods()).toEqual(before);
-    },
-  );
+  step('expands the volumes, and refuses a smaller size, a new name and a loss, all without a restart', async () => {
+    const before = await release.pods();
+    await release.run(manual('Enlarge the volumes'));
+    const sizes = await release.run("kubectl get pvc --output 'jsonpath={.items[*].spec.resources.requests.storage}'");
+    expect(sizes).toBe('20Gi 20Gi 20Gi 1Gi 1Gi 1Gi');
+    await expect(release.run(`${UPGRADE} --set storage.data=9Gi`)).rejects.toThrow('cannot shrink');
+    await expect(release.run(`${UPGRADE} --set fullnameOverride=other`)).rejects.toThrow('with an empty one');
+    cluster.write('crdt.yaml', JSON.stringify({ mechanism: 'crdt', config: { protocol: { config: null } } }));
+    await expect(release.run(`${UPGRADE} --values crdt.yaml --wait --wait-for-jobs`)).rejects.toThrow('Job Failed');
+    expect(await release.message()).toMatch(/would lose: total order.*allowWeaker to crdt/);
+    expect(await release.pods()).toEqual(before);
+  });
 
   step("goes from Basic and raft to PRO and paxos while the guide's application writes", async () => {
     await application.start();
@@ -201,6 +197,9 @@ scenario('a release that follows the manual', () => {
     await expect(release.run(manual('Recover a lost quorum'))).rejects.toThrow('has a quorum');
     await release.run(manual('Replace a volume'));
     await release.untilRolloutSays('no quorum to readmit');
+    expect(await release.run("kubectl get jobs --output name | sed 's/.batch//'")).not.toContain(
+      await jobOfUpgrade(''),
+    );
     await expect(release.run(`${UPGRADE} --set replicas=1`)).rejects.toThrow('cannot shrink');
     const advice = await release.until(
       "{ kubectl exec hypersync-1 -- hypersync status 2>&1 || true; } | grep 'exec hypersync-0'",

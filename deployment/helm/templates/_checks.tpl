@@ -86,6 +86,7 @@
 {{- if hasKey $files "extra-ca.crt" }}{{ fail "Set either install.ca or extra-ca.crt in files." }}{{ end }}
 {{- end }}
 {{- $config := .Values.config | default dict }}
+{{- include "hypersync.settingChecks" (list "config" $config (.Files.Get "generated/catalog.json" | fromJson).settings) }}
 {{- $security := $config.security | default dict }}
 {{- range list "cert_file" "key_file" "ca_file" "signing_key_file" "api_tokens_file" }}
 {{- if hasKey $security . }}{{ fail (printf "Remove config.security.%s, which the chart sets. For files of your own, use identitiesSecret." .) }}{{ end }}
@@ -93,6 +94,20 @@
 {{- if and .Values.policy $security.access_policy_file }}{{ fail "Set either policy or config.security.access_policy_file." }}{{ end }}
 {{- if and .Values.etcd.enabled $config.etcd_address }}{{ fail "Set either etcd.enabled or config.etcd_address." }}{{ end }}
 {{- if and .Values.endpointSlices $config.discovery }}{{ fail "Set either endpointSlices or config.discovery." }}{{ end }}
+{{- end }}
+
+{{/* Takes a list: the path of a value, that value, and the tree of the keys that a node knows below it. */}}
+{{- define "hypersync.settingChecks" -}}
+{{- $path := index . 0 }}
+{{- $known := index . 2 }}
+{{- if and $known (kindIs "map" (index . 1)) }}
+{{- range $key, $value := index . 1 }}
+{{- if not (hasKey $known $key) }}
+{{- fail (printf "%s.%s is no setting of a node. The settings there are: %s." $path $key (keys $known | sortAlpha | join ", ")) }}
+{{- end }}
+{{- include "hypersync.settingChecks" (list (print $path "." $key) $value (get $known $key)) }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "hypersync.backupChecks" -}}

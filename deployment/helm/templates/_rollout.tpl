@@ -27,21 +27,25 @@ release that has once declared it keeps the field and the annotation hypersync/r
 {{/*
 Identifies one change of the release. A Job runs once and cannot be changed, so its name ends with this. Helm leaves the
 Job of a failed upgrade behind, and would take its result for that of another attempt with the same values. An upgrade
-that undoes `kubectl scale`, or that follows a failed Job, is a change too, although its values are the same.
+with the installed values is a change too if the cluster does not match them, as after `kubectl scale` or a failure.
+The result is kept in .Release, because the cluster may change while the templates are rendered.
 */}}
 {{- define "hypersync.change" -}}
-{{- $digest := include "hypersync.valuesDigest" . }}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}
-{{- $isSameValues := eq (include "hypersync.installedSettings" . | fromJson | dig "values" "") $digest }}
-{{- $job := include "hypersync.installedSettings" . | fromJson | dig "job" "" }}
-{{- $hasFailed := and $job (lookup "batch/v1" "Job" .Release.Namespace $job | dig "status" "failed" 0) }}
-{{- if and $isSameValues (eq (int $installed.spec.replicas) (int .Values.replicas)) (not $hasFailed) }}
-{{- get $installed.metadata.annotations "hypersync/change" }}
-{{- else if or $isSameValues (lookup "batch/v1" "Job" .Release.Namespace (print (include "hypersync.jobPrefix" .) $digest)) }}
-{{- print $digest .Release.Revision | sha256sum | trunc 8 }}
-{{- else }}
-{{- $digest }}
+{{- $name := include "hypersync.name" . }}
+{{- $key := print "hypersync/change/" $name }}
+{{- if not (hasKey .Release $key) }}
+{{- $change := include "hypersync.valuesDigest" . }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $isSameValues := eq (include "hypersync.installedSettings" . | fromJson | dig "values" "") $change }}
+{{- $state := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "state" "" }}
+{{- if and $isSameValues (eq $state "done") (eq (int $installed.spec.replicas) (int .Values.replicas)) }}
+{{- $change = get $installed.metadata.annotations "hypersync/change" }}
+{{- else if or $isSameValues (lookup "batch/v1" "Job" .Release.Namespace (print (include "hypersync.jobPrefix" .) $change)) }}
+{{- $change = print $change .Release.Revision | sha256sum | trunc 8 }}
 {{- end }}
+{{- $_ := set .Release $key $change }}
+{{- end }}
+{{- get .Release $key }}
 {{- end }}
 
 {{- define "hypersync.jobPrefix" -}}{{ include "hypersync.name" . | trunc 46 }}-rollout-{{- end }}
@@ -55,11 +59,12 @@ that undoes `kubectl scale`, or that follows a failed Job, is a change too, alth
 {{- dict "name" $name "tier" .Values.tier "domain" $domain "config" (.Values.config | default dict) | toJson }}
 {{- end }}
 
-{{/* Settings of record.ts in the rollout package. Only hypersync.change reads the entry values. */}}
+{{/* Settings of record.ts in the rollout package. Only the templates read the entries values and chart. */}}
 {{- define "hypersync.rolloutSettings" -}}
 name: {{ include "hypersync.name" . | quote }}
 replicas: {{ .Values.replicas }}
 values: {{ include "hypersync.valuesDigest" . | quote }}
+chart: {{ dir .Template.BasePath | quote }}
 job: {{ include "hypersync.job" . }}
 allowDowntime: {{ .Values.rollout.allowDowntime }}
 minReadySeconds: {{ .Values.rollout.minReadySeconds }}
@@ -104,6 +109,18 @@ containers:
 {{- define "hypersync.changeChecks" -}}
 {{- $name := include "hypersync.name" . }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and .Release.IsUpgrade (not $installed) }}
+{{- $chart := dir .Template.BasePath }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $annotations := .metadata.annotations | default dict }}
+{{- $settings := get $annotations "hypersync/desired" | default (get $annotations "hypersync/rollout") | default "{}" | fromJson }}
+{{- /* A parent chart may hold further clusters under other aliases. */}}
+{{- $isOurs := or (not (contains "/charts/" $chart)) (eq ($settings.chart | default "") $chart) }}
+{{- if and $isOurs (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "hypersync") }}
+{{- fail (printf "The name %s would replace the cluster %s with an empty one. Set fullnameOverride to %s, or install another release." $name .metadata.name .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $replicas := int .Values.replicas }}
 {{- if and .Values.rollout.job (gt $replicas 0) (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
 {{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}

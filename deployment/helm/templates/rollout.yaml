@@ -5,7 +5,7 @@
 # the disruption budget.
 apiVersion: apps/v1
 kind: Deployment
-metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "app" "hypersync-controller") }}
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "app" "hypersync-controller" "annotations" (dict "hypersync/change" (include "hypersync.change" .))) }}
 spec:
   replicas: 1
   # The old pod stays until the new one runs, so that a bad image does not leave the cluster without one.

@@ -21,6 +21,7 @@ const REFUSED: readonly (readonly [values: object, message: string])[] = [
   [{ mechanism: 'geometric-consensus', replicas: 14 }, 'allows at most 13 members'],
   [{ mechanism: 'raft', config: { protocol: { type: 'paxos' } } }, 'Remove config.protocol.type'],
   [{ mechanism: 'raft', rollout: { job: false } }, 'needs rollout.job'],
+  [{ config: { state: { quotta: '1GiB' } } }, 'config.state.quotta is no setting'],
   [{ policy: 'policy.yaml' }, 'not a YAML mapping'],
   [{ policy: 'version: 1' }, 'unlisted'],
   [{ policy: 'unlisted: deny', files: { 'policy.yaml': '' } }, 'either policy'],

@@ -72,3 +72,14 @@ function membershipOf(own: Membership | null, earlier: Membership | null, facts:
   const isBehind = known.length > 0 && earlier !== null && epoch < earlier.epoch && !report.isReady;
   return isBehind ? earlier : { clusterId, epoch, mechanism, members };
 }
+
+/** Returns a failing pod with data whose key is not the one by which the recorded cluster knows it. */
+export function withLostKey(
+  record: ClusterRecord | null,
+  pods: readonly Pod[],
+  keyOf: (id: string) => string | undefined,
+): Pod | undefined {
+  const members = record?.founded?.members ?? [];
+  const hasOtherKey = ({ id }: Pod): boolean => members.some((one) => one.id === id && one.publicKey !== keyOf(id));
+  return pods.find((pod) => pod.failure !== null && !pod.wasBlank && hasOtherKey(pod));
+}

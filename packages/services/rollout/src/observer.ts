@@ -2,7 +2,7 @@
 import { revokeMembers, syncIdentities, type Identities } from './identities.ts';
 import { call, find, type Entries, type Metadata, type StatefulSet } from './kubernetes.ts';
 import { MemberApi, type Answer } from './members.ts';
-import { describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
+import { containerOf, describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
 import { changeOf, ordinalOf, podNames, selectorOf, versionOf, type Settings } from './record.ts';
 
 /** The pods of a release and their identities at one moment. */
@@ -77,14 +77,24 @@ export class Observer {
   }
 }
 
-/** Whether the rollout's own pod is about to be replaced, or its successor cannot start. */
-export async function isSuperseded(name: string): Promise<boolean> {
+/**
+ * Whether the rollout's own pod is about to be replaced, or its successor cannot start. Its Deployment must be of the
+ * same change as the StatefulSet, because a rollback restores the Deployment first.
+ */
+export async function isSuperseded(name: string, change: string): Promise<boolean> {
   type Counts = Partial<Record<'observedGeneration' | 'replicas' | 'updatedReplicas', number>>;
   const own = await find<{ readonly metadata: Metadata; readonly status: Counts }>('deployments', `${name}-rollout`);
-  if (own === null) return true;
+  if (own === null || changeOf(own) !== change) return true;
   return (
     own.status.observedGeneration !== own.metadata.generation || own.status.updatedReplicas !== own.status.replicas
   );
+}
+
+/** Returns what Kubernetes says about a pod of the rollout that waits, such as for its image. */
+export async function delayOfSuccessor(name: string): Promise<string> {
+  const query = selectorOf(name, 'hypersync-controller');
+  const { items } = await call<{ readonly items: readonly PodObject[] }>('GET', 'pods', query);
+  return items.map((pod) => containerOf(pod, 'rollout')?.state.waiting?.message).find(Boolean) ?? '';
 }
 
 /**

@@ -319,7 +319,7 @@ function firstDelay(facts: Facts, isFine: (pod: Pod) => boolean): Step | null {
     ({ answer, id, wasBlank }) => wasBlank && answer.kind === 'outside' && facts.health.members.includes(id),
   );
   if (blank.length > 0 && !facts.health.hasQuorum) {
-    const message = `There is no quorum to readmit the pods that lost their data: ${blank.map(({ name }) => name).join(', ')}.`;
+    const message = `There is no quorum to readmit the pods that lost their data: ${blank.map(({ name }) => name).join(', ')}. Recover from a pod that has its data. If none has, uninstall, delete the claims and start from a backup.`;
     return { kind: pod.node === 'running' ? 'failing' : 'waiting', message };
   }
   return waiting(`Waiting for ${pod.name}: ${pod.delay ?? 'its peers do not count it as up'}`);

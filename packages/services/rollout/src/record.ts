@@ -144,7 +144,8 @@ export function settingsOf({ metadata }: StatefulSet): Settings | null {
 }
 
 /** Returns a digest that changes with every change of the chart or its values. */
-export const changeOf = ({ metadata }: StatefulSet): string => metadata.annotations?.['hypersync/change'] ?? '';
+export const changeOf = ({ metadata }: Pick<StatefulSet, 'metadata'>): string =>
+  metadata.annotations?.['hypersync/change'] ?? '';
 
 /**
  * Returns a text that changes with every change of the chart's values or of the StatefulSet. helm.sh computes the same
@@ -154,15 +155,10 @@ export function versionOf(set: StatefulSet): string {
   return `${set.metadata.uid}/${set.metadata.generation}/${changeOf(set)}`;
 }
 
-/** Returns the labels of a release's objects. */
-export function labelsOf(name: string): Entries {
-  return { 'app.kubernetes.io/name': 'hypersync', 'app.kubernetes.io/instance': name };
-}
-
 /** Returns the query that lists a release's objects. */
-export function selectorOf(name: string): string {
-  const labels = Object.entries(labelsOf(name)).map((label) => label.join('='));
-  return `?labelSelector=${encodeURIComponent(labels.join())}`;
+export function selectorOf(name: string, application = 'hypersync'): string {
+  const labels = `app.kubernetes.io/name=${application},app.kubernetes.io/instance=${name}`;
+  return `?labelSelector=${encodeURIComponent(labels)}`;
 }
 
 export const podNames = (name: string, count: number): string[] =>

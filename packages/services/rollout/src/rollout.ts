@@ -1,6 +1,6 @@
 /** @file Makes the members and the pods of one Helm release follow its StatefulSet, one step at a time. */
 import * as actions from './actions.ts';
-import { currentReports, nextRecord } from './founding.ts';
+import { currentReports, nextRecord, withLostKey } from './founding.ts';
 import { combineJudgements } from './health.ts';
 import { messageOf } from './https.ts';
 import { disown, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
@@ -8,7 +8,7 @@ import { LicenseHandover, type LicenseOutcome } from './license.ts';
 import { MemberChange } from './member-change.ts';
 import { changeMembers, type MemberApi } from './members.ts';
 import { digestOf, migrate, targetOf, type Target } from './migration.ts';
-import { isSuperseded, Observer, type Observation } from './observer.ts';
+import { delayOfSuccessor, isSuperseded, Observer, type Observation } from './observer.ts';
 import { openRecord } from './owned.ts';
 import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from './plan.ts';
 import { containerOf, hasInstalled, type Pod } from './pods.ts';
@@ -244,12 +244,17 @@ export class Rollout {
  * Replaces a step with the reason why a pod cannot start: Kubernetes reports a problem, the pod has no identity, or the
  * rollout's own pod has not started with the new image or security context.
  */
-async function waitIfPodCannotStart(step: Step, { set, settings, identities, objects, claims }: Round): Promise<Step> {
-  if (step.kind === 'evict' && (await isSuperseded(settings.name)))
-    return {
-      kind: 'waiting',
-      message: `No pod is replaced until the new one of deployment/${settings.name}-rollout runs.`,
-    };
+async function waitIfPodCannotStart(step: Step, round: Round): Promise<Step> {
+  const { set, settings, identities, objects, claims, stored, pods } = round;
+  if (step.kind === 'evict' && (await isSuperseded(settings.name, changeOf(set)))) {
+    const message = `No pod is replaced until the new one of deployment/${settings.name}-rollout runs.`;
+    return { kind: 'waiting', message: `${message} ${await delayOfSuccessor(settings.name)}`.trim() };
+  }
+  const stranded = withLostKey(recordIn(stored.data), pods, (id) => identities.byPod.get(id)?.member.publicKey);
+  if (step.kind === 'blocked' && stranded !== undefined && identities.generated.length > 0) {
+    const message = `The volume of ${stranded.name} belongs to a cluster whose keys are not in the Secret ${settings.name}-members. Put the saved Secrets back, or uninstall, delete the claims and start from a backup.`;
+    return { kind: 'blocked', message };
+  }
   const wanted = podNames(settings.name, set.spec.replicas);
   const problem = step.kind === 'waiting' ? await findStartProblem({ set, wanted, pods: objects, claims }) : null;
   if (problem !== null) return problem;

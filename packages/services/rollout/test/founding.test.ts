@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nextRecord } from '../src/founding.ts';
+import { nextRecord, withLostKey } from '../src/founding.ts';
 import type { Pod } from '../src/pods.ts';
 import type { ClusterRecord } from '../src/record.ts';
 import { answer, ids, membersOf, OUTSIDE, podsOf, SILENT } from './fixtures.ts';
@@ -61,3 +61,11 @@ it.each([
 ])('ignores a kept claim with %s', (_, kept) =>
   expect(next(RECORD, podsOf(3, BLANK, { 0: { answer: kept } }))).toEqual(RECORD),
 );
+
+it('recognizes a pod that fails because the keys of its cluster are lost', () => {
+  const pods = podsOf(3, {}, { 1: { failure: { kind: 'blocked', message: 'it exits' } } });
+  expect([withLostKey(RECORD, pods, () => 'new')?.name, withLostKey(RECORD, pods, (id) => id)]).toEqual([
+    'hs-1',
+    undefined,
+  ]);
+});

@@ -9,7 +9,7 @@ import { syncIdentities } from '../src/identities.ts';
 import { renewAuthority } from '../src/issuer.ts';
 import { decodeSecret, type DataObject, type Entries } from '../src/kubernetes.ts';
 import { openRecord, type SecretSettings } from '../src/owned.ts';
-import { labelsOf, podNames, type Settings } from '../src/record.ts';
+import { podNames, type Settings } from '../src/record.ts';
 
 /** The objects of the stand-in for the API server, by `NAMESPACE/RESOURCE/NAME`. */
 let objects: Record<string, DataObject>;
@@ -53,6 +53,7 @@ beforeEach(async () => {
   };
 });
 
+const labelsOf = (name: string) => ({ 'app.kubernetes.io/name': 'hypersync', 'app.kubernetes.io/instance': name });
 const NONE = { labels: {}, annotations: {} };
 const SHOP = 'ours/secrets/hs-client-shop';
 const secretsWith = (changes: Partial<SecretSettings>): Pick<Settings, 'secrets'> => ({
