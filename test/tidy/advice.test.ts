@@ -52,10 +52,7 @@ beforeAll(() => {
     ...schemas.flatMap((path) => propertiesOf(JSON.parse(read(path)))),
     ...propertiesOf(JSON.parse(read('packages/runtime/api/openapi.json'))),
     ...propertiesOf(JSON.parse(read('deployment/helm/values.schema.json'))),
-    ...Array.from(
-      read('packages/runtime/client/src/connect-options.ts').matchAll(/readonly (\w+)/g),
-      ([, name]) => name!,
-    ),
+    ...Array.from(read('packages/runtime/client/src/connect-options.ts').matchAll(/^  (\w+): /gm), ([, name]) => name!),
     ...loadCatalog().mechanisms.flatMap(({ defaults }) => Object.keys(defaults)),
     ...NODE_SETTINGS.flatMap(({ name, path }) => [
       `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`,
