@@ -166,7 +166,7 @@ scenario('a release that follows the manual', () => {
   });
 
   const jobOfUpgrade = (flags: string) =>
-    release.run(`${UPGRADE} ${flags} --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
+    release.run(`${UPGRADE} ${flags} --dry-run=server | grep -o 'job/hypersync-rollout-[0-9a-f]*'`);
 
   step('starts a new Job for an upgrade that only undoes kubectl scale', async () => {
     const existing = await release.run("kubectl get jobs --output name | sed 's/.batch//'");
