@@ -102,12 +102,17 @@ export class HealthMonitor {
     this.selfCheck.start();
   }
 
-  /** Sends a last report, and stops the periodic checks. */
+  /** Stops the periodic checks. */
   stop(): void {
-    if (this.#timer !== undefined) this.#report();
     clearTimeout(this.#timer);
     this.progress.stop();
     void this.selfCheck.stop();
+  }
+
+  /** Tells the peers the final length of the log, by which they recognize an old copy. Call it after closing the log. */
+  sendLastReport(): void {
+    const status = this.#timer === undefined ? null : this.#ownStatus();
+    if (status !== null) this.exchange.broadcast(status.progress);
   }
 
   /** Call when this node has entered an epoch. */
@@ -260,12 +265,8 @@ export class HealthMonitor {
     this.#timer = setTimeout(() => {
       this.#scheduleTick();
       this.selfCheck.tick();
-      this.#report();
+      this.progress.tick(this.exchange.tick());
     }, TICK_MS).unref();
-  }
-
-  #report(): void {
-    this.progress.tick(this.exchange.tick());
   }
 
   /**

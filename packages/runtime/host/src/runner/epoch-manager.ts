@@ -358,6 +358,7 @@ export class EpochManager {
     // The last changes may have come while a save was in progress.
     await this.#runner.save();
     await Promise.all([this.#member?.end(reason), this.#previous.end(reason), this.#preloader.close(reason)]);
+    this.health.sendLastReport();
     await this.#transport?.close({ drainMs });
     await this.state.close();
     // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.

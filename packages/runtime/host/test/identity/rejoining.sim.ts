@@ -118,6 +118,25 @@ it('a member that starts from an old copy of its log rejoins', () =>
     expect([world.node('c').epoch.number, await valuesAt(world, 'c')]).toEqual([2, ['blue']]);
   }));
 
+it.for([0, 50, 100, 150, 200])('an old copy is detected if its member was stopped right after a write (+%i ms)', (ms) =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    world.oracle.allowDamage();
+    await ready(world, 'abc');
+    const id = ['a', 'b'].find((one) => world.node(one).member.driver.lastStatus?.leader !== one)!;
+    await world.simulation.pass(1000 + ms);
+    await put(world, id, 'red');
+    await world.simulation.pass(200);
+    const putBack = await world.copyLog(id);
+    await put(world, id, 'blue');
+    await world.simulation.pass(5);
+    await world.node(id).stop({ drainMs: 1 });
+    putBack();
+    await world.restart(id);
+    await world.simulation.pass(10_000);
+    expect([world.node(id).epoch.number, await valuesAt(world, id)]).toEqual([2, ['blue']]);
+  }),
+);
+
 it.for([false, true])(
   'crdt: a blank host that ran without its peers rejoins unless it has written (%s)',
   (hasWritten) =>
