@@ -183,6 +183,8 @@ async function main(): Promise<void> {
   const wrong: readonly number[] = cluster.members;
   await cluster.connect().kv.put('color', 'blue');
   await cluster.stop();
+  // Node.js lists a closed handle until the end of the event loop's turn.
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
   console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Worker|Port/.test(name)));
 }
 void main();
