@@ -9,8 +9,10 @@ run() {
   wait "$!"
 }
 
-# The Secret is read at each use, so its keys can be rotated. While it is missing, the backups fail and report that.
-for name in AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AZURE_STORAGE_ACCOUNT AZURE_STORAGE_KEY; do
+# The Secret is read at each use, so its keys can be rotated. While one is missing, the backups fail and report that.
+[ ! -d /bucket ] || export AWS_ACCESS_KEY_ID_FILE=/bucket/AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY_FILE=/bucket/AWS_SECRET_ACCESS_KEY
+# With a workload identity, Azure needs only the account.
+for name in AZURE_STORAGE_ACCOUNT AZURE_STORAGE_KEY; do
   if [ -e "/bucket/$name" ] || { [ -d /bucket ] && [ -z "$(ls /bucket)" ]; }; then export "${name}_FILE=/bucket/$name"; fi
 done
 [ ! -e /bucket/AWS_SESSION_TOKEN ] || export AWS_SESSION_TOKEN_FILE=/bucket/AWS_SESSION_TOKEN
@@ -48,11 +50,14 @@ mark_folders() {
 until [ -e /run/hypersync/pid ]; do run sleep 1; done
 is_restore_pending() { [ "$(cat /record/restore 2>/dev/null)" = pending ]; }
 
-# A pod is ready only while all of its containers run, so this branch never exits.
+# A pod is ready only while all of its containers run, so this branch exits only if the runtime refuses the arguments.
+# The rollout then stops at this pod and fails, because the cluster would otherwise run without backups.
 if [ "$1" = schedule ]; then
   # The notes of a success are advice for hosts.
   until run hypersync backups "$@" --unchecked 2>/tmp/schedule.log; do
+    status=$?
     cat /tmp/schedule.log >&2 || true
+    [ "$status" != 64 ] || exit 64
     run sleep 60
   done
   while is_restore_pending; do run sleep 1; done

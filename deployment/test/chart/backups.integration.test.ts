@@ -1,3 +1,6 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { CHART, outputOf } from '../programs.ts';
@@ -44,5 +47,27 @@ describe("the chart's backups", () => {
 
   it('keep to a time of day only at an interval that fits a day', () => {
     expect(() => podsOf({ backups: { ...FOLDER.backups, at: '02:30', every: '7h' } })).toThrow('must divide a day');
+  });
+});
+
+describe('the container that takes the backups', () => {
+  /** Runs its script with a runtime that fails with this exit code. The script's first pause ends it with 99. */
+  function schedule(exitCode: number) {
+    const script = `
+      mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /tmp && install -D /dev/null /run/hypersync/pid
+      hypersync() { echo 'error: the reason' >&2; return ${exitCode}; }
+      sleep() { return 99; }
+      ${readFileSync(join(CHART, 'files/backups.sh'), 'utf8')}`;
+    const command = ['sh', '-c', script, 'backups.sh', 'schedule', '--to=/backups', '--at=02:30'];
+    const { status, stderr } = spawnSync('unshare', ['--map-root-user', '--mount', ...command], { encoding: 'utf8' });
+    return [status, stderr];
+  }
+
+  it('exits with the reason if the runtime refuses the schedule', () => {
+    expect(schedule(64)).toEqual([64, 'error: the reason\n']);
+  });
+
+  it('waits and tries again after any other failure', () => {
+    expect(schedule(74)).toEqual([99, 'error: the reason\n']);
   });
 });

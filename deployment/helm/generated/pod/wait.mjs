@@ -85,18 +85,18 @@ async function find(resource, name) {
 	}
 }
 // src/record.ts
+const FAILING_MS = 6e4;
 const changeOf = ({ metadata }) => metadata.annotations?.["hypersync/change"] ?? "";
 function versionOf(set) {
 	return `${set.metadata.uid}/${set.metadata.generation}/${changeOf(set)}`;
 }
 // src/programs/wait.ts
 const BLOCKED = 69;
-const REFUSED_MS = 6e4;
 const name = process.argv[2];
 async function problemOfRollout() {
 	const deployment = await find("deployments", `${name}-rollout`);
 	if (deployment === null || deployment.status.observedGeneration !== deployment.metadata.generation) return void 0;
-	return deployment.status.conditions?.find(({ type, status, lastTransitionTime }) => type === "ReplicaFailure" ? Date.now() - Date.parse(lastTransitionTime) > REFUSED_MS : type === "Progressing" && status === "False")?.message;
+	return deployment.status.conditions?.find(({ type, status, lastTransitionTime }) => type === "ReplicaFailure" ? Date.now() - Date.parse(lastTransitionTime) > FAILING_MS : type === "Progressing" && status === "False")?.message;
 }
 async function readStatus() {
 	const set = await find("statefulsets", name);

@@ -50,6 +50,12 @@ export interface Volume {
   readonly className: string;
 }
 
+/**
+ * How long something may keep failing before the rollout counts as blocked. A quota, for example, refuses a pod while
+ * it still counts the pod's predecessor.
+ */
+export const FAILING_MS = 60_000;
+
 /** Why the rollout cannot go on. The message is shown to the operator. */
 export interface Obstacle {
   /**

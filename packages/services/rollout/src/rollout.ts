@@ -14,6 +14,7 @@ import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from
 import { containerOf, hasInstalled, type Pod } from './pods.ts';
 import {
   changeOf,
+  FAILING_MS,
   ordinalOf,
   podNames,
   RECORD_KEY,
@@ -49,9 +50,6 @@ interface Round extends Reading {
   readonly license: LicenseOutcome;
   readonly volumes: Obstacle | null;
 }
-
-/** How long something may keep failing before the rollout counts as blocked. */
-const FAILING_MS = 60_000;
 
 /** The controller of one release. Call `step` in a loop. */
 export class Rollout {
@@ -247,7 +245,7 @@ export class Rollout {
 async function waitIfPodCannotStart(step: Step, round: Round): Promise<Step> {
   const { set, settings, identities, objects, claims, stored, pods } = round;
   if (step.kind === 'evict' && (await isSuperseded(settings.name, changeOf(set)))) {
-    const message = `No pod is replaced until the new one of deployment/${settings.name}-rollout runs.`;
+    const message = `No pod is replaced until deployment/${settings.name}-rollout has started its new pod.`;
     return { kind: 'waiting', message: `${message} ${await delayOfSuccessor(settings.name)}`.trim() };
   }
   const stranded = withLostKey(recordIn(stored.data), pods, (id) => identities.byPod.get(id)?.member.publicKey);

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpError, messageOf } from '../https.ts';
 import { find, type DataObject, type Metadata, type StatefulSet } from '../kubernetes.ts';
-import { versionOf, type Status } from '../record.ts';
+import { FAILING_MS, versionOf, type Status } from '../record.ts';
 
 /** The exit code is undefined while the rollout continues. */
 interface Outcome {
@@ -25,8 +25,6 @@ interface Deployment {
 
 /** The Job's `podFailurePolicy` starts no further pod after this exit code. */
 const BLOCKED = 69;
-/** A quota also refuses a pod briefly, while it still counts the pod's predecessor. */
-const REFUSED_MS = 60_000;
 const name = process.argv[2]!;
 
 /** Returns why Kubernetes cannot run the rollout's own pod, which the rollout cannot report itself. */
@@ -35,7 +33,7 @@ async function problemOfRollout(): Promise<string | undefined> {
   if (deployment === null || deployment.status.observedGeneration !== deployment.metadata.generation) return undefined;
   return deployment.status.conditions?.find(({ type, status, lastTransitionTime }) =>
     type === 'ReplicaFailure'
-      ? Date.now() - Date.parse(lastTransitionTime) > REFUSED_MS
+      ? Date.now() - Date.parse(lastTransitionTime) > FAILING_MS
       : type === 'Progressing' && status === 'False',
   )?.message;
 }
