@@ -145,6 +145,7 @@ describe('a plugin that renames, drops and adds settings', () => {
       expect(inits.get(a.id)!.config).toMatchObject({ maxRequests: 7, maxBatchBytes: 262144 });
       expect(Object.keys(inits.get(a.id)!.config).filter((name) => name in formerSettings)).toEqual([]);
       await set(a, { maxRequests: 8 });
+      await eventually(() => expect(b.node.epoch.number).toBe(a.node.epoch.number));
       expect(await settingAt(b, 'maxPending')).toMatchObject({ value: 8, source: 'operator' });
       expect(await set(a, { maxPending: 8 })).toMatchObject({ effect: 'unchanged' });
       await expect(set(a, { maxRequests: 9, leaseMs: 5 })).rejects.toThrow(/HS-2015[^]*no longer has the setting/);
