@@ -53,6 +53,8 @@ interface Link {
   plans: number;
   /** When each process that has been refused as a duplicate first called. */
   readonly refusedAt: Map<End, number>;
+  /** The last result of `stateOf`, for which a node asks at almost every event. */
+  shown: { readonly peer: PeerAddress; readonly state: PeerState } | null;
 }
 
 /** The transport of one process. */
@@ -184,10 +186,8 @@ export class SimulatedNetwork {
       return false;
     }
     const greeting = end.handlers.greeting?.() ?? null;
-    const messages = [
-      ...(greeting !== null && greeting !== stream.greetings[lane] ? [greeting] : []),
-      { channel, bytes },
-    ];
+    const message = { channel, bytes };
+    const messages = greeting !== null && greeting !== stream.greetings[lane] ? [greeting, message] : [message];
     stream.greetings[lane] = greeting;
     this.#simulation.work.messages++;
     this.#simulation.work.bytes += bytes.length;
@@ -351,11 +351,19 @@ const dials = ({ end, peer }: Link): boolean => end.self < peer.id;
 function newLink(end: End, peer: PeerAddress): Link {
   const connection = { movedTo: null, outgoing: null, incoming: null, connectedAt: 0, problem: NOT_CONNECTED_YET };
   const counts = { dropped: 0, attempts: 0, plans: 0 };
-  return { end, peer, ...connection, ...counts, isHeard: false, isSuspected: false, refusedAt: new Map() };
+  return { end, peer, ...connection, ...counts, isHeard: false, isSuspected: false, refusedAt: new Map(), shown: null };
 }
 
-function stateOf({ peer, outgoing, isHeard, isSuspected, dropped, problem }: Link): PeerState {
+function stateOf(link: Link): PeerState {
+  const { peer, outgoing, isHeard, isSuspected, dropped, problem, shown } = link;
   const phi = isHeard ? Number(isSuspected) * SUSPECT_PHI : Number.POSITIVE_INFINITY;
   const connected = outgoing !== null;
-  return { ...peer, connected, phi, suspected: isSuspected, roundTrip: 0, queued: 0, dropped, problem };
+  if (shown?.peer === peer) {
+    const { state } = shown;
+    const isSameHealth = state.connected === connected && state.phi === phi && state.suspected === isSuspected;
+    if (isSameHealth && state.dropped === dropped && state.problem === problem) return state;
+  }
+  const state = { ...peer, connected, phi, suspected: isSuspected, roundTrip: 0, queued: 0, dropped, problem };
+  link.shown = { peer, state };
+  return state;
 }

@@ -127,6 +127,10 @@ class NodeNotifier extends ChangeNotifier {
   }
 }
 
+/** The type of control message that each first byte stands for. */
+const TYPES: (string | undefined)[] = [];
+const typeOf = (bytes: Uint8Array): string | undefined => (TYPES[bytes[0]!] ??= decodePeerMessage(bytes)?.t);
+
 function timeAt(rate: number): Time {
   return {
     ...systemTime,
@@ -537,7 +541,7 @@ export class World {
       ...transport,
       send: (to, channel, bytes, lane) => {
         const sent = { from, to, channel, bytes };
-        if (channel === PEER_CHANNEL) this.#step(from, nodeRun, `tells ${to}`, decodePeerMessage(bytes)?.t, sent);
+        if (channel === PEER_CHANNEL) this.#step(from, nodeRun, `tells ${to}`, typeOf(bytes), sent);
         else {
           this.#step(from, nodeRun, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);

@@ -37,8 +37,11 @@ const capped = new WeakMap<readonly Member[], ReadonlyMap<NodeId, number>>();
  * It needs no running mechanism, so a node without data and a third party get the same result as a member. It returns
  * `members` itself if the recorded weights apply.
  */
-export function votingMembers<M extends Member>(electorate: Electorate<M>): readonly M[] {
-  const { members, capabilities } = electorate;
+export function votingMembers<M extends Member>(
+  electorate: Electorate<M>,
+  capabilities = electorate.capabilities,
+): readonly M[] {
+  const { members } = electorate;
   const allWeigh = (value?: number): boolean => members.every(({ weight }) => weight === value);
   if (capabilities?.weights === false) return allWeigh(1) ? members : members.map((one) => ({ ...one, weight: 1 }));
   if (!capsStakes(electorate) || allWeigh(members[0]?.weight)) return members;

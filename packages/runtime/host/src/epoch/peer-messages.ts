@@ -174,8 +174,19 @@ const TAGS = [
   'capacity',
 ] as const satisfies readonly PeerMessage['t'][];
 
+const SCRATCH_BYTES = 4096;
+/** Allocating a buffer takes longer than encoding a small message. */
+let scratch = new AbiWriter(Number.MAX_SAFE_INTEGER, SCRATCH_BYTES);
+
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
+  scratch.reset();
+  write(scratch, message);
+  const bytes = scratch.written().slice();
+  if (bytes.length > SCRATCH_BYTES) scratch = new AbiWriter(Number.MAX_SAFE_INTEGER, SCRATCH_BYTES);
+  return bytes;
+}
+
+function write(writer: AbiWriter, message: PeerMessage): void {
   writer.byte(TAGS.indexOf(message.t));
   switch (message.t) {
     case 'at':
@@ -239,7 +250,6 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'reply':
       writeCallMessage(writer, message);
   }
-  return writer.written().slice();
 }
 
 function writeStatus(writer: AbiWriter, message: StatusMessage | OutdatedNotice | Declaration | CapacityMessage): void {

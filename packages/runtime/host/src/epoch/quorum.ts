@@ -31,7 +31,7 @@ export function quorumOf(
 ): Quorum {
   const inForce = parseWeights(detail['weights']);
   const { config } = epoch;
-  const voters = votingMembers({ ...epoch, capabilities: descriptor.capabilities }).map(({ id, weight }) => ({
+  const voters = votingMembers(epoch, descriptor.capabilities).map(({ id, weight }) => ({
     id,
     weight: inForce === null ? weight : (inForce.get(id) ?? 0),
   }));

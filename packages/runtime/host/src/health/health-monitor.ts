@@ -148,11 +148,11 @@ export class HealthMonitor {
     const { self, node, reporting } = this.#deps;
     const { descriptor, kind, genesis, driver, isLeaving } = node.member;
     const { lastStatus: status } = driver;
-    const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
-    const { behind } = node;
+    const peers = new Map<NodeId, PeerState>();
+    for (const peer of node.peers) peers.set(peer.id, peer);
     // A peer announces a new epoch before its next report, and a peer that has sent neither may be in any epoch.
     const isInEarlierEpoch = (id: NodeId): boolean =>
-      behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
+      (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number && node.behind.includes(id);
     const lags = kind.hasLog || this.progress.frontiers !== null ? this.progress.lags() : null;
     const ownProblem = fetchingProblem(node.member) ?? this.#deps.stateProblem?.();
     const members = genesis.epoch.members.map(({ id, address, hasMoved }): MemberFacts => {

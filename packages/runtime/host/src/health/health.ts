@@ -117,13 +117,14 @@ const STALL_PROBLEMS: Readonly<Record<Stall, string>> = {
 /** Judges a node and its cluster by the quorum that the mechanism applies and by each member's progress. */
 export function judgeHealth(facts: HealthFacts): Health {
   const quorum = quorumOf(facts.descriptor, facts.epoch, facts.status?.detail, facts.status?.leader);
-  const weights = new Map(quorum.voters.map(({ id, weight }) => [id, weight]));
-  const working = facts.members.filter((member) => conditionOf(member, facts).state === 'up');
+  const weights = new Map<NodeId, number>();
+  for (const { id, weight } of quorum.voters) weights.set(id, weight);
+  const conditions = facts.members.map((member) => conditionOf(member, facts));
+  const working = facts.members.filter((_, i) => conditions[i]!.state === 'up');
   const cutOff = cutOffAmong(working, facts.self);
-  const members = facts.members.map((member): MemberHealth => {
-    const { id, address, versions, lag } = member;
-    const condition = cutOff.get(id) ?? conditionOf(member, facts);
-    return { id, address, ...condition, votingWeight: weights.get(id) ?? 0, lag: lag?.decisions ?? null, versions };
+  const members = facts.members.map(({ id, address, versions, lag }, i): MemberHealth => {
+    const { state, problem } = cutOff.get(id) ?? conditions[i]!;
+    return { id, address, state, problem, votingWeight: weights.get(id) ?? 0, lag: lag?.decisions ?? null, versions };
   });
   const up = members.filter(({ state }) => state === 'up').map(({ id }) => id);
   const direct = remainingTolerance(quorum, up);

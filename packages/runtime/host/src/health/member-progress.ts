@@ -188,17 +188,21 @@ export class MemberProgress {
     const applied = this.#appliedByMember(this.#epoch);
     const head = headOf(model, applied);
     const freshMs = REPORT_MS + this.#deps.exchange.paceMs;
+    const now = this.#deps.now();
+    const overdue = history.overdue(now);
     const lagOf = (id: NodeId, count: number): Lag => {
       // A node that has just started is behind until it has what the cluster had then.
-      const required = id === this.#deps.self ? history.oldest : history.overdue(this.#deps.now());
+      const required = id === this.#deps.self ? history.oldest : overdue;
       const isJudged = id === this.#deps.self || this.currentReportOf(id) !== null;
       // Decisions made since a fresh report are not lag: the member may well have applied them.
       const { progress } = this.#deps.exchange.of(id);
-      const isFresh = progress !== undefined && this.#deps.now() - progress.at < freshMs;
+      const isFresh = progress !== undefined && now - progress.at < freshMs;
       const decisions = Math.max(0, (isFresh ? (headAtReport.get(id) ?? 0) : head) - count);
       return { decisions, isBehind: isJudged && count < Math.min(head, required) };
     };
-    return new Map([...applied].map(([id, count]) => [id, lagOf(id, count)]));
+    const lags = new Map<NodeId, Lag>();
+    applied.forEach((count, id) => lags.set(id, lagOf(id, count)));
+    return lags;
   }
 
   #trackFrontiers(member: EpochMember, marks: LogMarks): Frontiers {
@@ -214,7 +218,7 @@ export class MemberProgress {
   }
 
   #appliedByMember({ number, model }: Tracked): ReadonlyMap<NodeId, number> {
-    const applied = new Map([[this.#deps.self, this.#deps.applied()]]);
+    const applied = new Map<NodeId, number>().set(this.#deps.self, this.#deps.applied());
     for (const { id } of model.members) {
       const progress = this.lastReportOf(id);
       if (progress?.epoch === number) applied.set(id, progress.applied);
@@ -257,5 +261,7 @@ export class MemberProgress {
 function headOf(model: FaultModel, applied: ReadonlyMap<NodeId, number>): number {
   const isReached = (count: number): boolean =>
     includesHonestMember(model, ({ id }) => (applied.get(id) ?? 0) >= count);
-  return [...applied.values()].sort((a, b) => b - a).find(isReached) ?? 0;
+  let head = 0;
+  for (const count of applied.values()) if (count > head && isReached(count)) head = count;
+  return head;
 }

@@ -21,7 +21,7 @@ import {
 } from './knowledge.ts';
 import { peerOf, updatePeer } from './peer.ts';
 import { refusalFor, supportedBy } from './readmitting.ts';
-import { votes, type Draft, type Lifecycle } from './state.ts';
+import { votes, type Draft, type Lifecycle, type Memory } from './state.ts';
 import { REALARM_MS, REPEAT_MS, STEADY_MS } from './timeouts.ts';
 
 /** The fields of a report that depend on its receiver. */
@@ -73,20 +73,27 @@ function commonPartOf(node: Lifecycle): CommonPart {
     t: 'identity',
     status,
     phase: node.phase.kind,
-    ...(facts.lacksWrites && { lacksWrites: true }),
-    ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
     clusterId: clusterIdOf(node),
     storageId,
     process: setup.process,
     epoch,
-    vote: epoch === 1 && !isWithoutData(status) ? toHex(encodeVote(foundingVoteOf(node))) : null,
+    vote: epoch === 1 && !isWithoutData(status) ? voteTextOf(node) : null,
     isWitness: founding.isWitness,
     asksToRejoin: signature !== null,
     signature: signature ?? '',
     supported: supportedBy(node),
     // The facts were gathered before the event, and the event may have ended the node's right to vote.
     isReady: facts.isReady && votes(node),
+    ...(facts.lacksWrites && { lacksWrites: true }),
+    ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
   };
+}
+
+/** The vote in each stored identity, as every step reports it throughout the first epoch. */
+const voteTexts = new WeakMap<Memory['identity'], string>();
+
+function voteTextOf(node: Lifecycle): string {
+  return voteTexts.getOrInsertComputed(node.saved.identity, () => toHex(encodeVote(foundingVoteOf(node))));
 }
 
 function partFor(node: Lifecycle, peer: NodeId, { status }: CommonPart): ReceiverPart {

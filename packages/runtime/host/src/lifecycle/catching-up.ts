@@ -145,6 +145,7 @@ export function finishAsking(node: Draft): void {
  */
 export function laterGenesisOf(node: Lifecycle, sources = connectedOf(node)): string | null {
   const ahead = sources.filter((id) => peerOf(node, id).aheadSince !== null && isOwnCluster(node, id));
+  if (ahead.length === 0) return null;
   const announced = ahead.map((id) => peerOf(node, id).announcement!);
   // Members of one epoch can have different initial states. Among those, the download in progress is preferred.
   const isDownloading = ({ digest }: Announcement): boolean => digest === node.download?.digest;

@@ -258,6 +258,7 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
   const isSteady = (since: number | null): boolean => now - (since ?? now) >= STEADY_MS;
+  if (peersWhere(node, (peer) => isSteady(peer.refusedSince) || isSteady(peer.aheadSince)).length === 0) return [];
   const connected = connectedOf(node);
   const hasQuorumOf = (peers: readonly NodeId[]): boolean => isQuorum(node, [node.setup.self, ...peers]);
   const staying = intactPeersOf(node).filter((id) => peerOf(node, id).aheadSince === null);

@@ -8,7 +8,7 @@ import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { isConnectionRefused } from '../primitives/link-problems.ts';
 import { isVoter, peerOf } from './peer.ts';
-import { basePhase, type Lifecycle } from './state.ts';
+import { basePhase, type Lifecycle, type LoadedEpoch } from './state.ts';
 
 /** The members whom a node asks about its cluster. */
 export interface KnownCluster extends FaultModel {
@@ -63,6 +63,13 @@ export function followsClusterFile(node: Lifecycle): boolean {
   return (memory.cluster?.epoch ?? 0) > (epoch?.record.number ?? 0) && isWithoutData(statusOf(node));
 }
 
+/** Every step asks several times for the cluster of the node's epoch. */
+const clusters = new WeakMap<LoadedEpoch, KnownCluster>();
+
+function clusterOf({ descriptor, record }: Pick<LoadedEpoch, 'descriptor' | 'record'>): KnownCluster {
+  return { ...faultModelOf(descriptor, record), members: record.members, descriptor };
+}
+
 /**
  * Returns the latest members and mechanism that the node knows, from its epoch, its cluster file or its configuration.
  */
@@ -75,13 +82,14 @@ export function knownClusterOf(node: Lifecycle): KnownCluster {
     const config = mechanism === record.mechanism ? record.config : setup.defaultsOf(mechanism);
     record = { ...record, members, mechanism, config };
   }
-  const descriptor = record === epoch?.record ? epoch.descriptor : setup.descriptorOf(record.mechanism);
-  return { ...faultModelOf(descriptor, record), members: record.members, descriptor };
+  if (record === epoch?.record) return clusters.getOrInsertComputed(epoch, clusterOf);
+  return clusterOf({ descriptor: setup.descriptorOf(record.mechanism), record });
 }
 
 /** Returns the other members of the known cluster. */
 export function othersOf(node: Lifecycle): readonly NodeId[] {
-  return knownClusterOf(node).members.flatMap(({ id }) => (id === node.setup.self ? [] : id));
+  const ids = knownClusterOf(node).members.map(({ id }) => id);
+  return ids.filter((id) => id !== node.setup.self);
 }
 
 export function isMemberOf({ members }: Pick<FaultModel, 'members'>, node: NodeId): boolean {
@@ -90,7 +98,7 @@ export function isMemberOf({ members }: Pick<FaultModel, 'members'>, node: NodeI
 
 /** Returns the peers that are connected. */
 export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
-  return facts.links.flatMap(({ id, connected }) => (connected ? id : []));
+  return facts.links.filter(({ connected }) => connected).map(({ id }) => id);
 }
 
 /**

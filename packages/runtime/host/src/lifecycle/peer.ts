@@ -109,7 +109,9 @@ export function updatePeer(node: { peers: WithPeers['peers'] }, id: NodeId, chan
 }
 
 export function peersWhere({ peers }: WithPeers, predicate: (peer: Peer, id: NodeId) => boolean): readonly NodeId[] {
-  return [...peers].filter(([id, peer]) => predicate(peer, id)).map(([id]) => id);
+  const ids: NodeId[] = [];
+  peers.forEach((peer, id) => predicate(peer, id) && ids.push(id));
+  return ids;
 }
 
 /** Returns the peers whose last report satisfies the predicate. */

@@ -9,7 +9,7 @@ import { hasIdentity } from '../epoch/old-rules.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { clusterIdOf, connectedOf, expectedOf, isDuplicated, isForeign } from './knowledge.ts';
-import { peerOf, updatePeer, type RejoinRequest } from './peer.ts';
+import { peerOf, peersWhere, updatePeer, type RejoinRequest } from './peer.ts';
 import type { Draft, Lifecycle } from './state.ts';
 import { REJOIN_BURST, REJOIN_INTERVAL_MS, SETTLE_MS } from './timeouts.ts';
 
@@ -24,7 +24,7 @@ export function readmitPeers(node: Draft): void {
   for (const [id, { report, request }] of node.peers) {
     const member = report?.asksToRejoin === true ? members.find((one) => one.id === id) : undefined;
     const next = member !== undefined && needsEpoch(node, id, report!) ? advanceRequest(node, member, report!) : null;
-    if (!isDeepStrictEqual(request, next)) updatePeer(node, id, { request: next });
+    if (request !== next && !isDeepStrictEqual(request, next)) updatePeer(node, id, { request: next });
   }
   const clusterId = clusterIdOf(node);
   const approved = supportedBy(node).filter(({ id, storageId }) => isApproved(node, id, storageId));
@@ -41,10 +41,9 @@ export function onVerified(node: Draft, id: NodeId, storageId: string, isValid: 
 }
 
 /** Returns the requests to rejoin that this node supports. */
-export function supportedBy({ peers }: Lifecycle): IdentityReport['supported'] {
-  return [...peers].flatMap(([id, { request }]) =>
-    request?.state === 'supported' ? { id, storageId: request.storageId } : [],
-  );
+export function supportedBy(node: Lifecycle): IdentityReport['supported'] {
+  const supported = peersWhere(node, ({ request }) => request?.state === 'supported');
+  return supported.map((id) => ({ id, storageId: peerOf(node, id).request!.storageId }));
 }
 
 /** Returns why this node does not support a peer's request to rejoin, or null if it has no objection. */

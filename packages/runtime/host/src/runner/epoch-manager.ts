@@ -437,7 +437,8 @@ export class EpochManager {
       unreached: this.health.unreached,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
-      isReady: member !== null && this.health.judge().ready,
+      // Only the identity report needs this costly judgement.
+      isReady: member !== null && this.lifecycle.setup.identity !== null && this.health.judge().ready,
       status: member?.driver.lastStatus ?? null,
     };
   }
