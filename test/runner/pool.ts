@@ -19,7 +19,8 @@ class SharedWorker extends ForksPoolWorker {
   constructor(options: PoolOptions) {
     // A test that runs tests itself must not wait for the turn that it holds.
     const { HYPERSYNC_TURNS: _log, ...env } = options.env;
-    super({ ...options, env });
+    // With huge pages, a worker takes fewer page faults, and starting a child process copies fewer page tables.
+    super({ ...options, env: { ...env, GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1' } });
     this.#logger = options.project.vitest.logger;
   }
 

@@ -11,5 +11,7 @@ sha256(new Uint8Array(1));
 
 configureGlobal({ seed: SEED });
 
+// The pool's setting is for the worker alone, because tests measure the memory of child processes.
+delete process.env['GLIBC_TUNABLES'];
 // Child processes inherit this.
 process.env['NODE_COMPILE_CACHE'] ??= COMPILE_CACHE;
