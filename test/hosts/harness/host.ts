@@ -51,8 +51,11 @@ export class Host {
 
   /** Runs a Bash script in the user's home, with `set -e -o pipefail`. Resolves whatever its exit code is. */
   async attempt(script: string, { user = 'root', input = '' }: ScriptOptions = {}): Promise<CompletedProcess> {
+    // Linux shares the cores among sessions, and each service of a host is one. In the session of the other tests, the
+    // script would get a fraction of that share, and the services would use CPU time while they wait for it.
     const running = new BackgroundProcess(SITE_SCRIPT, [this.#site, 'run', this.#number, user, script], {
       stdio: 'pipe',
+      detached: true,
     });
     // A script need not read all of its input.
     running.child.stdin?.on('error', () => {}).end(input);
