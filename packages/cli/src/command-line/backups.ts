@@ -44,7 +44,7 @@ export function addBackups(addGroup: AddGroup): void {
     );
 
   const run = add<RunFlags>('run', 'take a backup now, and delete the expired ones', async (context, flags) =>
-    (await commands()).runBackup(context, flags),
+    (await import('../commands/backups/run.ts')).runBackup(context, flags),
   )
     .option('--if-due', 'do nothing unless the schedule asks for a backup')
     .option('--wait <duration>', 'wait up to this long for the node to become ready (default: 5s)');

@@ -10,7 +10,6 @@ import { viaApi } from './cluster.ts';
 /** Registers the commands for testing, diagnosis and recovery. */
 export function addDiagnostics(add: Add): void {
   const installed = () => import('../commands/installed.ts');
-  const online = () => import('../commands/online.ts');
   add<SelfTestFlags>(
     'self-test',
     'load every plugin and check that a small cluster of each reaches agreement',
@@ -39,7 +38,7 @@ export function addDiagnostics(add: Add): void {
   add<RecoverFlags>(
     'recover',
     'restart a cluster from one member after its quorum is permanently lost',
-    async (context, flags) => (await online()).recover(context, flags),
+    async (context, flags) => (await import('../commands/data-directory/recover.ts')).recover(context, flags),
   )
     .option('--config <file>', 'configuration file of the surviving node')
     .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
@@ -49,7 +48,7 @@ export function addDiagnostics(add: Add): void {
     .option('--allow-weaker', 'accept a removed node or, with --to, the loss of writes that the plugin cannot read')
     .addHelpText('after', RECOVER);
   add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
-    (await online()).wipe(context, flags),
+    (await import('../commands/data-directory/wipe.ts')).wipe(context, flags),
   )
     .option('--config <file>', 'configuration file of the stopped node')
     .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
@@ -60,7 +59,7 @@ export function addDiagnostics(add: Add): void {
   add<ReplayFlags>(
     'replay [file-or-data-dir...]',
     'replay recorded mechanism calls, print the trace and check the guarantees',
-    async (context, flags, named) => (await online()).replay(context, flags, named),
+    async (context, flags, named) => (await import('../commands/replay.ts')).replay(context, flags, named),
   )
     .option('--config <file>', 'configuration file of the node, instead of its data directory')
     .option('--epoch <number>', 'epoch to read from a data directory (default: the newest recorded)')
@@ -72,7 +71,7 @@ export function addDiagnostics(add: Add): void {
     add<BundleFlags>(
       'support-bundle',
       'write diagnostic information to one JSON file for support',
-      async (context, flags) => (await online()).supportBundle(context, flags),
+      async (context, flags) => (await import('../commands/online.ts')).supportBundle(context, flags),
     )
       .option('--out <file>', 'output file')
       .addHelpText('after', examples('hypersync support-bundle --out support.json')),

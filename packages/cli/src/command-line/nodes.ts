@@ -43,7 +43,7 @@ export function addNodes(add: Add): void {
   add(
     'validate [file]',
     'check a configuration file, and the keys and certificates that it names',
-    async (context, _flags, [file]) => (await import('../commands/online.ts')).validate(context, file),
+    async (context, _flags, [file]) => (await import('../commands/validate.ts')).validate(context, file),
   )
     .option('--strict', 'refuse an access policy that may leave a client unconfined, which is the default')
     .addHelpText('after', examples('hypersync validate cluster/a/node.yaml'));

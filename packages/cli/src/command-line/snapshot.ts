@@ -9,7 +9,7 @@ export function addSnapshot(addGroup: AddGroup): void {
   const add = addGroup('snapshot', "save, verify and restore a backup of the cluster's state");
   const action = (name: SnapshotAction, summary: string): Command =>
     add<SnapshotFlags>(`${name} <file>`, summary, async (context, flags, [file]) =>
-      (await import('../commands/online.ts')).snapshot(context, flags, name, file!),
+      (await import('../commands/snapshot.ts')).snapshot(context, flags, name, file!),
     );
   viaApi(
     action('save', 'write a snapshot to a file or a pipe; - is standard output')

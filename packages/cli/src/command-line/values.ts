@@ -13,7 +13,6 @@ import type { Add, AddGroup } from './add.ts';
 import { containmentOption } from './containment.ts';
 import { withCredentials } from './credentials.ts';
 
-const online = () => import('../commands/online.ts');
 const store = () => import('../commands/store/index.ts');
 
 /** Registers the commands that work with keys and values. */
@@ -40,7 +39,7 @@ function addWrites(add: Add): void {
     add<PutFlags>(
       'put <key> <value>',
       'write a value and wait for the decision; - reads the value from stdin',
-      async (context, flags, args) => (await online()).put(context, flags, args),
+      async (context, flags, args) => (await import('../commands/data.ts')).put(context, flags, args),
     )
       .option('--expected <value>', 'write only if the key holds this value; an empty one also matches a missing key')
       .addOption(new Option('--if-absent', 'write only if the key has no value').conflicts('expected'))
@@ -67,7 +66,7 @@ function addWrites(add: Add): void {
   );
   withReceipt(
     add<WriteFlags>('txn', 'run a transaction that is given as JSON on stdin', async (context, flags) =>
-      (await store()).txn(context, flags),
+      (await import('../commands/store/txn.ts')).txn(context, flags),
     ).addHelpText('after', TXN_EXAMPLE),
   );
   withTimeout(
@@ -94,7 +93,7 @@ function addReads(add: Add): void {
       'read the value of a key, or list keys by prefix; a pipe or file gets the exact bytes of a single value',
       async (context, flags, [key]) =>
         (flags.prefix ?? flags.revision ?? flags.keysOnly ?? flags.count ?? flags.limit) === undefined
-          ? (await online()).get(context, flags, key!)
+          ? (await import('../commands/data.ts')).get(context, flags, key!)
           : (await store()).readKeys(context, flags, key!),
     )
       .addOption(
@@ -119,7 +118,7 @@ function addReads(add: Add): void {
       'stream the changes to a key or prefix; without a key, all decisions and node events',
       async (context, flags, [key]) =>
         (key ?? flags.prefix ?? flags.revision ?? flags.previous) === undefined
-          ? (await online()).watch(context, flags)
+          ? (await import('../commands/watch.ts')).watch(context, flags)
           : (await store()).watchKeys(context, flags, key),
     )
       .option('--after <cursor>', 'resume after this decision: its cursor from --output json, or <epoch>-<index>')

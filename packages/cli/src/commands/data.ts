@@ -2,7 +2,7 @@ import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { type Client, type ReceiptOptions, type Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
 import { usageError, type Context } from '../context.ts';
-import { withClient } from '../remote/endpoints.ts';
+import { withClient } from '../remote/client.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../remote/read-stream.ts';
 import type { Result } from '../report.ts';

@@ -1,7 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { requireWholeState, type SnapshotHead } from '@hypersync/host';
 import { absolute, exitAfter, usageError, type Context } from '../context.ts';
-import { remoteOf, withClient } from '../remote/endpoints.ts';
+import { withClient } from '../remote/client.ts';
+import { remoteOf } from '../remote/endpoints.ts';
 import { contentText, keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
 import { withInput, type SnapshotInput } from '../snapshot/input.ts';
 import { detectStream, streamSnapshot } from '../snapshot/output.ts';

@@ -2,7 +2,8 @@ import { bytesToJson } from '@hypersync/base';
 import type { WatchEvent } from '@hypersync/client';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
 import { usageError, type Context } from '../context.ts';
-import { clientOf, type NodeFlags } from '../remote/endpoints.ts';
+import { clientOf } from '../remote/client.ts';
+import type { NodeFlags } from '../remote/endpoints.ts';
 import { keyInLine, oneLine, quoted, valueInLine } from '../escape.ts';
 import type { Reporter } from '../report.ts';
 

@@ -1,17 +1,15 @@
 import { LIMITS, readUserText, tokenIn, type HyperSyncError } from '@hypersync/base';
-import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import { readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import {
   formatAddress,
-  isRereadable,
   loopbackHost,
   parseAddress,
   readClientCredentials,
   type ClientCredentials,
 } from '@hypersync/network';
 import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
-import { aborted, absolute, integerFlag, usageError, type Context } from '../context.ts';
+import { absolute, usageError, type Context } from '../context.ts';
 import { explainMissingNode } from '../host-nodes.ts';
 import { Remote } from './remote.ts';
 
@@ -80,46 +78,8 @@ export function namedApis({ environment }: Context, flags: NodeFlags): readonly 
   return (flags.api ?? environment.env['HYPERSYNC_API'])?.split(',') ?? null;
 }
 
-/** Connects to the client services named by `--clients`, or else to that of the locally configured node. */
-export function clientOf(context: Context, flags: NodeFlags): Client {
-  const { clients } = flags;
-  const token = tokenOf(context, flags);
-  const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
-  const address = configuration?.clientAddress;
-  const addresses = clients?.split(',').map(withoutScheme) ?? (address == null ? [] : [reachable(address)]);
-  if (addresses.length === 0) throw noNode(configuration, 'neither --clients nor a configuration with client_address');
-  const credentials = credentialsOf(context, flags, configuration);
-  if (credentials === null && /(^|,)https:/i.test(clients ?? ''))
-    throw usageError('An https:// endpoint requires --ca, the CA certificate of the cluster.');
-  return connect({
-    addresses,
-    ...(credentials === null
-      ? { insecure: true }
-      : (credentialFilesOf(context, flags, configuration) ?? { credentials })),
-    ...(token === null ? {} : { token }),
-    ...(flags.faulty !== undefined && { faulty: integerFlag(flags.faulty, '--faulty', { least: 0 }) }),
-  });
-}
-
-/** Users of etcdctl write an endpoint as a URL. */
-const withoutScheme = (endpoint: string): string => endpoint.replace(/^https?:\/\/([^/]*)\/?$/i, '$1');
-
-/** Runs a task with a client, which is closed afterwards or when the process is interrupted. */
-export async function withClient<T>(
-  context: Context,
-  flags: NodeFlags,
-  task: (client: Client) => Promise<T>,
-): Promise<T> {
-  const client = clientOf(context, flags);
-  void aborted(context.environment.interrupted).then(() => client.close());
-  try {
-    return await task(client);
-  } finally {
-    client.close();
-  }
-}
-
-function noNode(configuration: NodeConfiguration | null, missing: string): HyperSyncError {
+/** Returns the error for a command that has no node to talk to. */
+export function noNode(configuration: NodeConfiguration | null, missing: string): HyperSyncError {
   const explained = configuration === null ? explainMissingNode() : null;
   return explained ?? usageError(`No node was specified: there is ${missing}.`, TARGET_HINT);
 }
@@ -131,7 +91,7 @@ const TARGET_HINT =
  * Returns the credentials from the flags, or else those of the local node; null for plaintext.
  * @throws HS-1002 if `--cert`, `--key` and `--ca` are incomplete.
  */
-function credentialsOf(
+export function credentialsOf(
   context: Context,
   flags: NodeFlags,
   configuration: NodeConfiguration | null,
@@ -147,21 +107,6 @@ function credentialsOf(
   return readClientCredentials({ ca, certificate, key }, sources);
 }
 
-/** Returns the files that `credentialsOf` has read, so that a client follows them; null if one of them is a pipe. */
-function credentialFilesOf(
-  { environment }: Context,
-  { ca, cert, key }: NodeFlags,
-  configuration: NodeConfiguration | null,
-): Pick<ConnectOptions, 'credentialFiles'> | null {
-  const own = configuration?.tls;
-  const authority = ca ? absolute(environment, ca) : own!.ca;
-  const credentialFiles =
-    cert && key
-      ? { ca: authority, certificate: absolute(environment, cert), key: absolute(environment, key) }
-      : { ...own, ca: authority };
-  return Object.values(credentialFiles).every(isRereadable) ? { credentialFiles } : null;
-}
-
 /** Returns the configuration of the node on this host, from its file or its variables; null if there is none. */
 export function ownNode(context: Context, flags: NodeFlags): NodeConfiguration | null {
   const hasVariables = (context.environment.env['CONSENSUS_NODE_ID'] ?? '') !== '';
@@ -174,7 +119,7 @@ export function ownNode(context: Context, flags: NodeFlags): NodeConfiguration |
 }
 
 /** Replaces a wildcard listen address with loopback. */
-function reachable(address: string): string {
+export function reachable(address: string): string {
   const { host, port } = parseAddress(address);
   return host === '0.0.0.0' || host === '::' ? formatAddress({ host: loopbackHost(), port }) : address;
 }
@@ -189,7 +134,7 @@ function textOf({ environment }: Context, path: string | undefined): string | nu
  * @throws HS-1002 for a credential that would have no effect, because the command would then run under another
  * identity, possibly that of an administrator.
  */
-function tokenOf(context: Context, { tokenFile, cert, key, ca }: NodeFlags): string | null {
+export function tokenOf(context: Context, { tokenFile, cert, key, ca }: NodeFlags): string | null {
   const path = tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE'];
   const source = tokenFile === undefined ? 'HYPERSYNC_TOKEN_FILE' : '--token-file';
   for (const [name, value] of Object.entries({ [source]: path, '--cert': cert, '--key': key, '--ca': ca })) {

@@ -3,7 +3,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeReport, SnapshotHead } from '@hypersync/host';
 import { isStoreLocation } from '@hypersync/object-store';
 import { usageError, type Context } from '../../context.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { plain } from '../../report.ts';
 import { verifyFile } from '../../snapshot/file.ts';
 import { fileInput } from '../../snapshot/input.ts';

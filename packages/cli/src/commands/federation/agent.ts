@@ -68,7 +68,7 @@ export async function withAgent(
   opened.defer(environment.onHangUp(() => secrets.reload(log)));
   const needsCluster = options.method === 'consensus-lease' && settings.values.enabled;
   const client = needsCluster
-    ? (await import('../../remote/endpoints.ts')).clientOf(context, clusterFlagsOf(settings))
+    ? (await import('../../remote/client.ts')).clientOf(context, clusterFlagsOf(settings))
     : undefined;
   opened.defer(() => client?.close());
   service.starting('joining the election');

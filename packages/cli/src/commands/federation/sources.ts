@@ -19,7 +19,7 @@ export async function withCluster<T>(
   settings: FederationSettings,
   task: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const { clientOf } = await import('../../remote/endpoints.ts');
+  const { clientOf } = await import('../../remote/client.ts');
   const client = clientOf(context, clusterFlagsOf(settings));
   try {
     return await task(client);

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { type Client, type Keys, type ListOptions, type ReceiptOptions } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { keyInLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import { comparisonFailed, printValues, type ReadFlags } from '../data.ts';

@@ -1,7 +1,7 @@
 import { bytesToJson } from '@hypersync/base';
 import type { Client, RevokeOptions } from '@hypersync/client';
 import { aborted, type Context } from '../../context.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { table } from '../../report.ts';
 import { leaseIdOf, timeoutOf, ttlOf, type TimedFlags } from './flags.ts';
 import { keysCounted, keyText } from './format.ts';

@@ -4,7 +4,7 @@ import type { OperationSpec } from '@hypersync/interface';
 import { parseOperationInput, unknownOperation, type OperationList } from '@hypersync/kv-model';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { oneLine } from '../../escape.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { allOf } from '../../remote/read-stream.ts';
 import { table, type Result } from '../../report.ts';
 import { timeoutOf, type TimedFlags } from './flags.ts';

@@ -1,7 +1,7 @@
 import { MAX_TRANSACTION_BYTES, parseTransaction, transactionAsJson } from '@hypersync/api';
 import type { KeyResult } from '@hypersync/client';
 import type { Context } from '../../context.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { allOf } from '../../remote/read-stream.ts';
 import { shownReceipt, writeOptionsOf, type WriteFlags } from './flags.ts';
 import { entryLine, keysCounted } from './format.ts';

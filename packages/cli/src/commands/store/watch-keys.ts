@@ -1,7 +1,7 @@
 import { bytesToJson, codes, errorFrom } from '@hypersync/base';
 import type { Change, Changes } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
-import { withClient } from '../../remote/endpoints.ts';
+import { withClient } from '../../remote/client.ts';
 import { oneLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import type { WatchFlags } from '../watch.ts';

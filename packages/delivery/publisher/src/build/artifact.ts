@@ -5,7 +5,7 @@ import { OLDEST_NODE } from '@hypersync/base/old-node';
 import { formatsOf } from '@hypersync/interface';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { capabilityPath, formatFiles } from '@hypersync/manifest/builds';
-import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
+import { bundle, readSourcePackage, type BundleRequest, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
@@ -143,7 +143,7 @@ function offerModule(json: string): string {
 function runtimeEntries(directory: string): {
   readonly entries: Readonly<Record<string, string>>;
   readonly alone: readonly string[];
-  readonly together: readonly string[];
+  readonly together: readonly (readonly string[])[];
   readonly copied: Readonly<Record<string, string>>;
   readonly capabilities: readonly string[];
 } {
@@ -153,7 +153,7 @@ function runtimeEntries(directory: string): {
       readonly capabilities?: readonly string[];
       readonly entries?: Readonly<Record<string, string>>;
       readonly selfContained?: readonly string[];
-      readonly together?: readonly string[];
+      readonly together?: BundleRequest['together'];
       readonly files?: Readonly<Record<string, string>>;
     };
   };
@@ -170,7 +170,7 @@ function runtimeEntries(directory: string): {
     alone: selfContained,
     copied: files,
     capabilities,
-    together: together.map((path) => join(directory, path)),
+    together: together.map((paths) => [paths].flat().map((path) => join(directory, path))),
   };
 }
 

@@ -40,8 +40,9 @@ export interface BundleRequest {
   /**
    * Absolute paths of lazily loaded modules that each get one chunk with all their imports, except those in an earlier
    * module's chunk. Otherwise the bundler creates dozens of small shared chunks, and each file slows down startup.
+   * A list of modules gets one chunk too. A chunk loads whole, so list first what several later modules have in common.
    */
-  readonly together?: readonly string[];
+  readonly together?: readonly (string | readonly string[])[];
   /**
    * Whether the entries are outside the checkout. Their HyperSync imports then come from the checkout, and the output
    * names no paths, so that it does not depend on where either is.
@@ -247,9 +248,9 @@ function externalIds({ external = new Set() }: BundleRequest): readonly string[]
 
 function codeSplitting({ chunks, kind, together = [] }: BundleRequest): boolean | CodeSplittingOptions {
   if (!(chunks ?? kind === 'program')) return false;
-  const groups = together.map((path, index) => ({
+  const groups = together.map((paths, index) => ({
     name: 'chunk',
-    test: (id: string) => id === path,
+    test: anyOf([paths].flat()),
     priority: together.length - index,
   }));
   return groups.length === 0 ? true : { groups };

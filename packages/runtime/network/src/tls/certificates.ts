@@ -4,7 +4,7 @@ import { domainToASCII } from 'node:url';
 import { systemClock, systemRandom, type Clock, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Extension, JsonGeneralName } from '@peculiar/x509';
-import { canIssue, chainOf, isIssuedBy, isValidAt, quotedName } from './chain.ts';
+import { BACKDATING_MS, canIssue, chainOf, isIssuedBy, isValidAt, quotedName } from './chain.ts';
 import { assertNotExpired, invalidCredentials, readCertificates, readPrivateKey } from './credential-file.ts';
 import { clientUri, nodeUri } from './identity.ts';
 import type { ClientIdentity } from '@hypersync/access';
@@ -27,8 +27,6 @@ export interface IssuedCertificates {
 }
 
 const DAY_MS = 86_400_000;
-/** A certificate starts this long before it is issued, to allow for clock skew. */
-export const BACKDATING_MS = 3_600_000;
 /** The common name of a generated CA. */
 export const AUTHORITY = 'HyperSync cluster authority';
 /** The lifetime of a generated CA. */

@@ -1,5 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 
+/** A certificate starts this long before it is issued, to allow for clock skew. */
+export const BACKDATING_MS = 3_600_000;
+
 /**
  * Parses the certificates in PEM text and ignores its other blocks.
  * @throws If one does not parse or there is none. Node.js would skip a damaged CA, and would trust the public root CAs

@@ -2,7 +2,6 @@
 export {
   AUTHORITY,
   AUTHORITY_MS,
-  BACKDATING_MS,
   clientSubject,
   createAuthority,
   newTlsKeys,
@@ -14,5 +13,5 @@ export {
   type Authority,
   type Subject,
 } from './certificates.ts';
-export { certificatesIn } from './chain.ts';
+export { BACKDATING_MS, certificatesIn } from './chain.ts';
 export { readCertificates, readPrivateKey } from './credential-file.ts';

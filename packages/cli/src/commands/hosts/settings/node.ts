@@ -5,7 +5,6 @@ import { codes, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base
 import { anyText, isObject, nullable, record } from '@hypersync/base/shape';
 import { formatAddress, isLoopback, parseAddress } from '@hypersync/network';
 import { readTokens } from '@hypersync/server/configuration';
-import { readPolicy } from '@hypersync/server/policy';
 import { readNodeConfiguration, type NodeConfiguration } from '@hypersync/settings';
 import { uncheckedOffer } from '../../../configuration.ts';
 import type { Context } from '../../../context.ts';
@@ -156,6 +155,7 @@ async function takeAccessFiles(draft: Draft, node: HostNode, { tokens, policy }:
   if (policy !== null)
     await draft.take('The access policy file', async () => {
       node.write(POLICY_FILE, policy);
+      const { readPolicy } = await import('@hypersync/server/policy');
       await readPolicy(node.path(POLICY_FILE));
       draft.set('security', { access_policy_file: POLICY_FILE });
     });
