@@ -193,12 +193,12 @@ export class MemberProgress {
     const lagOf = (id: NodeId, count: number): Lag => {
       // A node that has just started is behind until it has what the cluster had then.
       const required = id === this.#deps.self ? history.oldest : overdue;
-      const isJudged = id === this.#deps.self || this.currentReportOf(id) !== null;
+      const isLate = count < Math.min(head, required);
       // Decisions made since a fresh report are not lag: the member may well have applied them.
       const { progress } = this.#deps.exchange.of(id);
       const isFresh = progress !== undefined && now - progress.at < freshMs;
       const decisions = Math.max(0, (isFresh ? (headAtReport.get(id) ?? 0) : head) - count);
-      return { decisions, isBehind: isJudged && count < Math.min(head, required) };
+      return { decisions, isBehind: isLate && (id === this.#deps.self || this.currentReportOf(id) !== null) };
     };
     const lags = new Map<NodeId, Lag>();
     applied.forEach((count, id) => lags.set(id, lagOf(id, count)));

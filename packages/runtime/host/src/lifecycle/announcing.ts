@@ -1,7 +1,7 @@
 /** @file Tells the peers and the operator what has changed about a node. */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { encodeVote } from './ballots.ts';
+import { encodeVote, type Vote } from './ballots.ts';
 import { MAX_UNREACHED, type IdentityReport } from '../epoch/identity.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import { alarmsOf, explainWaiting } from './explain.ts';
@@ -21,7 +21,7 @@ import {
 } from './knowledge.ts';
 import { peerOf, updatePeer } from './peer.ts';
 import { refusalFor, supportedBy } from './readmitting.ts';
-import { votes, type Draft, type Lifecycle, type Memory } from './state.ts';
+import { votes, type Draft, type Lifecycle } from './state.ts';
 import { REALARM_MS, REPEAT_MS, STEADY_MS } from './timeouts.ts';
 
 /** The fields of a report that depend on its receiver. */
@@ -32,8 +32,7 @@ type CommonPart = Omit<IdentityReport, keyof ReceiverPart>;
 export function sendReport(node: Draft, to: NodeId): void {
   if (node.setup.identity === null) return;
   const common = commonPartOf(node);
-  const own = partFor(node, to, common);
-  send(node, to, { ...common, ...own }, textOf(JSON.stringify(common), own));
+  send(node, to, { ...common, ...partFor(node, to, common) }, JSON.stringify(common));
 }
 
 /** Sends each connected peer the node's report if it has changed or is due again, and logs new problems. */
@@ -44,23 +43,23 @@ export function announceChanges(node: Draft): void {
   for (const id of peers) {
     const { sentReport: sent, report } = peerOf(node, id);
     const own = partFor(node, id, common);
-    const text = textOf(commonText, own);
+    const isSame = sent?.commonText === commonText && isSamePart(sent.report, own);
     // Two voters repeat their reports less often, because neither is waiting for the other.
     const repeatMs =
       common.phase === 'voting' && report?.phase === 'voting' ? intervalFor(peers.length, REPEAT_MS) : REPEAT_MS;
-    if (sent?.text !== text || node.facts.now - sent.at >= repeatMs) send(node, id, { ...common, ...own }, text);
+    if (!isSame || node.facts.now - sent.at >= repeatMs) send(node, id, { ...common, ...own }, commonText);
   }
   logAlarms(node);
   logWaiting(node);
 }
 
-function send(node: Draft, to: NodeId, report: IdentityReport, text: string): void {
-  updatePeer(node, to, { sentReport: { text, at: node.facts.now } });
+function send(node: Draft, to: NodeId, report: IdentityReport, commonText: string): void {
+  updatePeer(node, to, { sentReport: { report, commonText, at: node.facts.now } });
   node.effects.push({ kind: 'send', to, message: report });
 }
 
-function textOf(commonText: string, { expected, refusal, hasQuorum }: ReceiverPart): string {
-  return `${expected} ${refusal} ${hasQuorum} ${commonText}`;
+function isSamePart(a: ReceiverPart, b: ReceiverPart): boolean {
+  return a.expected === b.expected && a.refusal === b.refusal && a.hasQuorum === b.hasQuorum;
 }
 
 function commonPartOf(node: Lifecycle): CommonPart {
@@ -89,19 +88,16 @@ function commonPartOf(node: Lifecycle): CommonPart {
   };
 }
 
-/** The vote in each stored identity, as every step reports it throughout the first epoch. */
-const voteTexts = new WeakMap<Memory['identity'], string>();
+/** Every step of the first epoch needs the text of the same vote. */
+const voteTexts = new WeakMap<Vote, string>();
 
 function voteTextOf(node: Lifecycle): string {
-  return voteTexts.getOrInsertComputed(node.saved.identity, () => toHex(encodeVote(foundingVoteOf(node))));
+  return voteTexts.getOrInsertComputed(foundingVoteOf(node), (vote) => toHex(encodeVote(vote)));
 }
 
 function partFor(node: Lifecycle, peer: NodeId, { status }: CommonPart): ReceiverPart {
-  return {
-    expected: expectedOf(node, peer),
-    refusal: refusalFor(node, peer),
-    ...(status === 'member' && !hasData(node, peer) && { hasQuorum: isInQuorum(node) }),
-  };
+  const part = { expected: expectedOf(node, peer), refusal: refusalFor(node, peer) };
+  return status === 'member' && !hasData(node, peer) ? { ...part, hasQuorum: isInQuorum(node) } : part;
 }
 
 function isInQuorum(node: Lifecycle): boolean {

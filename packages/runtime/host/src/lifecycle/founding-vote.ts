@@ -5,7 +5,7 @@
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { NO_VOTE, compareBallots, decodeVote, type Ballot, type Vote } from './ballots.ts';
-import type { Lifecycle } from './state.ts';
+import type { Lifecycle, Memory } from './state.ts';
 import { isRandomId } from '../epoch/identity.ts';
 
 /** What one founder knows about the votes of all founders. */
@@ -76,9 +76,13 @@ function isSame(a: Ballot | undefined, b: Ballot | undefined): boolean {
   return a !== undefined && b !== undefined && compareBallots(a, b) === 0;
 }
 
+const storedVotes = new WeakMap<Memory['identity'], Vote>();
+const voteIn = ({ foundingVote }: Memory['identity']): Vote =>
+  (foundingVote === null ? null : parseVote(foundingVote)) ?? NO_VOTE;
+
 /**
  * Returns the node's durable vote on the cluster's ID. The other founders must never see a vote that is not durable.
  */
 export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
-  return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
+  return storedVotes.getOrInsertComputed(identity, voteIn);
 }

@@ -69,8 +69,8 @@ export interface Peer {
   /** The peer's budget of rejoins: when the budget is full again, and the last storage ID that was charged to it. */
   readonly budget: { readonly fullAt: number; readonly storageId: string };
 
-  /** What this node has last sent to the peer. */
-  readonly sentReport: { readonly text: string; readonly at: number } | null;
+  /** What this node has last sent to the peer. `commonText` is the JSON of the fields that all peers get. */
+  readonly sentReport: { readonly report: IdentityReport; readonly commonText: string; readonly at: number } | null;
   readonly announcedAt: number;
 }
 

@@ -25,7 +25,7 @@ export function isForeignRefusal(node: Lifecycle, link: Link): boolean {
  * were removed together stay connected to each other.
  */
 export function isRefusedByLaterEpoch(node: Lifecycle, links = node.facts.links): boolean {
-  const later = links.filter((link) => (parseNonMember(link).epoch ?? 0) > lastEpochOf(node));
+  const later = links.filter((link) => !link.connected && (parseNonMember(link).epoch ?? 0) > lastEpochOf(node));
   return isRefusedBy(node, later);
 }
 

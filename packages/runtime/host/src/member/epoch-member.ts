@@ -106,6 +106,8 @@ export class EpochMember {
   readonly genesis: Genesis;
   readonly state: ReplicatedState;
   readonly self: NodeId;
+  /** The other members of the epoch. */
+  readonly peers: readonly NodeId[];
   /**
    * Retries can be deduplicated only for operations first sent after this time (`performance.now()`). State that is
    * transferred as key-value entries arrives without the deduplication table.
@@ -138,6 +140,7 @@ export class EpochMember {
   constructor(self: NodeId, genesis: Genesis, state: ReplicatedState, deps: MemberDeps) {
     this.self = self;
     this.genesis = genesis;
+    this.peers = genesis.epoch.members.map(({ id }) => id).filter((id) => id !== self);
     this.state = state;
     this.deps = deps;
     this.kind = kindOf(deps.plugin.descriptor);
@@ -168,11 +171,6 @@ export class EpochMember {
   get driver(): NodeDriver {
     if (this.#driver === null) throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" has not started.`);
     return this.#driver;
-  }
-
-  /** The other members of the epoch. */
-  get peers(): readonly NodeId[] {
-    return this.genesis.epoch.members.map(({ id }) => id).filter((id) => id !== this.self);
   }
 
   get isCatchingUp(): boolean {
