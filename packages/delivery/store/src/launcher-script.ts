@@ -109,10 +109,6 @@ compiler="$compiler --flush-code-based-on-time"
 # In Node.js 26, a direct call from optimized code can abort the process.
 compiler="$compiler --no-turbo-fast-api-calls"
 flags="$heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2"
-# The other flags make Node.js compile its own modules anew, which costs these light commands more than it saves.
-case $1 in
-status | check | members | init | invite | join | renew) flags="$heap --no-parallel-scavenge --v8-pool-size=2" ;;
-esac
 ${KEEP_KNOWN_FLAGS}
 exec "$node" $known "$program" "$@"
 `;
