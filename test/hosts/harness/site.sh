@@ -7,7 +7,7 @@ SELF=$(realpath "$0")
 readonly SELF SITE=$1
 # The hosts share this kernel, so nothing in them may set its clock, load modules or clear its log.
 readonly DROPPED=-sys_time,-sys_module,-sys_rawio,-syslog,-wake_alarm,-audit_control,-audit_read,-mac_admin
-# The scripts of all hosts share Node's compile cache, which saves a fifth of each command. Services do not get it.
+# The scripts and services of all hosts share Node's compile cache, which saves a fifth of each start.
 readonly COMPILE_CACHE=/var/cache/node
 # With this, the installers of scripts and updaters self-test one plugin.
 readonly SHORT_SELF_TEST=/usr/lib/short-self-test.mjs
@@ -85,7 +85,7 @@ do_connect() {
 
 # Mounts the host's disk and devices, which needs this machine's root, and then enters the host's other namespaces.
 do_prepare() {
-  local enter=()
+  local enter=() units
   cd "$SITE/h$1"
   mount -t overlay overlay -o "lowerdir=$2,upperdir=$PWD/disk,workdir=$PWD/work" root
   cd root
@@ -94,6 +94,11 @@ do_prepare() {
   grep -qsw "h$1" etc/hosts || printf '127.0.0.1 localhost\n10.0.0.%s h%s\n' "$1" "$1" >etc/hosts
   mkdir -p ".$COMPILE_CACHE"
   mount --bind "$SITE/compiled" ".$COMPILE_CACHE"
+  for units in usr/lib/systemd/system/hypersync{@,-}.service.d; do
+    mkdir -p "$units"
+    printf '[Service]\nEnvironment=NODE_COMPILE_CACHE=%s\nReadWritePaths=%s\n' "$COMPILE_CACHE" "$COMPILE_CACHE" \
+      >"$units/compile-cache.conf"
+  done
   cp "${SELF%/*}/../../harness/short-self-test.mjs" ".$SHORT_SELF_TEST"
   mkdir -p usr/lib/systemd/system/hypersync-updater@.service.d
   printf '[Service]\nEnvironment=NODE_OPTIONS=--import=%s\n' "$SHORT_SELF_TEST" \
