@@ -1,5 +1,5 @@
 import { request as plainRequest, type IncomingMessage, type RequestOptions } from 'node:http';
-import { request as tlsRequest } from 'node:https';
+import { Agent, request as tlsRequest } from 'node:https';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { httpRequestOf, type CallArguments, type HttpRequest, type Results } from '@hypersync/api/rest';
 import {
@@ -42,6 +42,8 @@ export interface RemoteOptions {
   readonly extraMs?: number;
   /** Called when the idle timeout expires. The timeout restarts if the node is known to be working on the request. */
   readonly isWorking?: () => boolean;
+  /** Makes the TLS connections. Without it, each request has its own. */
+  readonly agent?: Agent;
 }
 
 /** Idle timeout for requests that a node answers locally. */
@@ -80,6 +82,16 @@ export class Remote {
   /** Returns a client for the same node whose requests do not time out while `isWorking` holds. */
   waitingWhile(isWorking: () => boolean): Remote {
     return new Remote({ ...this.#options, isWorking });
+  }
+
+  /** Calls `use` with a client for the same node whose consecutive requests share one TLS connection. */
+  async withConnection<T>(use: (api: Remote) => Promise<T>): Promise<T> {
+    const agent = new Agent({ keepAlive: true, minVersion: 'TLSv1.3', ...tlsOf(this.#options) });
+    try {
+      return await use(new Remote({ ...this.#options, agent }));
+    } finally {
+      agent.destroy();
+    }
   }
 
   /**
@@ -133,7 +145,7 @@ export class Remote {
   }
 
   async #send({ method, path, headers, body }: HttpRequest, timeout: IdleTimeout): Promise<IncomingMessage> {
-    const { api, token, namesCertificate, interrupted } = this.#options;
+    const { api, token, namesCertificate, interrupted, agent } = this.#options;
     const url = new URL(path, api);
     const triesTls = url.protocol === 'http:' && namesCertificate === true && token === null;
     const socket = triesTls ? await this.#presentCertificate(url, timeout) : null;
@@ -149,7 +161,7 @@ export class Remote {
     };
     const sent =
       url.protocol === 'https:'
-        ? tlsRequest(url, { ...options, minVersion: 'TLSv1.3', ...tlsOf(this.#options) })
+        ? tlsRequest(url, { ...options, minVersion: 'TLSv1.3', ...(agent ? { agent } : tlsOf(this.#options)) })
         : plainRequest(url, options);
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
       sent.once('response', resolve).on('error', reject);

@@ -115,7 +115,7 @@ async function askAll<T>(
   ask: (api: Remote) => Promise<T>,
 ): Promise<readonly { readonly member: Member; readonly answer: T }[]> {
   const results = await Promise.allSettled(
-    contacts.map(async ({ member, api }) => ({ member, answer: await ask(api.withTimeout(ANSWER_MS)) })),
+    contacts.map(async ({ member, api }) => ({ member, answer: await api.withTimeout(ANSWER_MS).withConnection(ask) })),
   );
   const answers = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   if (answers.length > 0) return answers;
@@ -132,11 +132,9 @@ async function askAll<T>(
 
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
-    const [listed, { mechanism }, { keys, revoked }] = await Promise.all([
-      api.call('listMembers') as Promise<unknown>,
-      api.call('getMechanismInUse'),
-      readCredentialRecord(api),
-    ]);
+    const listed: unknown = await api.call('listMembers');
+    const { mechanism } = await api.call('getMechanismInUse');
+    const { keys, revoked } = await readCredentialRecord(api);
     if (!LISTED(listed))
       throw new HyperSyncError(codes.connectionLost, `${api.address} lists its members without keys.`);
     const members = listed.members.map(({ id, address, publicKey }) => ({ id, address, publicKey }));
