@@ -49,7 +49,7 @@ async function copyBuilds(folder: string): Promise<void> {
     ONLY_PLUGIN === null ? !name.startsWith('runtime-') : name.startsWith(`mechanism-${ONLY_PLUGIN}-`);
   const filter = (path: string): boolean => path === from || isWanted(basename(path));
   cpSync(from, join(workspace, 'builds'), { recursive: true, filter });
-  await copyRuntime(shared.path('vendor'), workspace);
+  copyRuntime(shared.path('vendor'), workspace);
   copyInstaller(shared.path('hyper-install'), workspace, folder);
 }
 

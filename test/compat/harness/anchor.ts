@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromUtf8, systemClock, toUtf8 } from '@hypersync/base';
+import { gzipSync } from 'node:zlib';
+import { fromUtf8, sha512Hex, systemClock, toUtf8 } from '@hypersync/base';
+import { archiveOf } from '@hypersync/manifest/pack-files';
 import type { TrustAnchor } from '@hypersync/trust';
-import { packArtifact } from '../../../packages/delivery/publisher/src/build/artifact.ts';
 import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src/builds.ts';
 import { writeInstaller } from '../../../packages/delivery/publisher/src/installer/installer-bundle.ts';
 import { currentAnchor } from '../../../packages/delivery/publisher/src/vendor-installer.ts';
@@ -18,7 +19,7 @@ const ANCHOR = /(?<=Object\.freeze\()\{\s*"?vendor"?: ?[`"][^]*?mlDsaKey"?: ?[`"
 const open = (directory: string) => openWorkspace({ directory, clock: systemClock });
 
 /** Copies the only runtime of the workspace `from` into the workspace `to`, with the trust anchor of the latter. */
-export async function copyRuntime(from: string, to: string): Promise<void> {
+export function copyRuntime(from: string, to: string): void {
   const runtime = readBuilds(open(from)).find(({ kind }) => kind === 'runtime');
   assert.ok(runtime !== undefined, `${from} has no build of the runtime.`);
   using unpacked = new Scratch();
@@ -30,7 +31,10 @@ export async function copyRuntime(from: string, to: string): Promise<void> {
   // Only installers have a minimum release.
   const replaced = replaceAnchor(files, { ...currentAnchor(open(to)), floor: 0 });
   assert.equal(replaced, 2, 'The program and the host library must each contain the anchor.');
-  storeBuild(open(to), await packArtifact(runtime, files));
+  // The publisher's compressor is reproducible, but takes seconds.
+  const tarball = gzipSync(archiveOf(files));
+  const listed = [...files].map(([path, bytes]) => ({ path, size: bytes.length, sha512: sha512Hex(bytes) }));
+  storeBuild(open(to), { ...runtime, tarball, sha512: sha512Hex(tarball), files: listed });
 }
 
 /** Copies the installer's folder `from` to `hyper-install` in `out`, with the trust anchor of a workspace. */

@@ -186,7 +186,7 @@ export async function rebuiltDeployment(release: Release): Promise<Deployment> {
     await using _vendor = { [Symbol.asyncDispose]: () => vendor.close() };
     // Only the runtime depends on the workspace, whose root of trust it embeds.
     const workspace = vendor.path('vendor');
-    await copyRuntime(workspace, it.workspace);
+    copyRuntime(workspace, it.workspace);
     it.copyBuilds({ workspace }, isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
   });
 }
