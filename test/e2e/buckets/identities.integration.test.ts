@@ -7,6 +7,7 @@ import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { azuriteCommand, DEFAULT_RETENTION } from '../../../packages/delivery/object-store/test/servers.ts';
 import gossip from '../../../packages/mechanisms/gossip/package.json' with { type: 'json' };
+import { COMPILE_CACHE } from '../../runner/compile-cache.ts';
 import { CAN_ISOLATE, Sandbox } from '../cloud/sandbox.ts';
 import { linkInstallation } from '../harness/installation.ts';
 import { Vendor, type Run } from '../harness/vendor.ts';
@@ -57,6 +58,8 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
     expect(result.code, result.stdout + result.stderr).toBe(0);
     return result;
   };
+  const start = (...command: string[]) =>
+    sandbox.start('env', '-C', sandbox.folder, `NODE_COMPILE_CACHE=${COMPILE_CACHE}`, ...command);
   const requests = (): readonly string[] =>
     [...new Set(readFileSync(sandbox.path('requests.log'), 'utf8').trim().split('\n'))].toSorted();
 
@@ -72,8 +75,8 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
     azurite.push('--oauth', 'basic', '--cert', sandbox.path('server.crt'), '--key', sandbox.path('server.key'));
     await Promise.all([
       sandbox.start('moto_server', '-H', '127.0.0.1', '-p', String(PORTS.moto)).until('Running on'),
-      sandbox.start('env', `AZURITE_ACCOUNTS=account:${ACCOUNT_KEY}`, ...azurite).until('successfully listens'),
-      sandbox.start('node', source('stand-ins.ts'), sandbox.folder).until('listening'),
+      start(`AZURITE_ACCOUNTS=account:${ACCOUNT_KEY}`, ...azurite).until('successfully listens'),
+      start('node', source('stand-ins.ts'), sandbox.folder).until('listening'),
       linkInstallation(sandbox.path('root')),
     ]);
 
@@ -83,7 +86,7 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
       curl -fsS --noproxy '*' --cacert ca.crt -X PUT -H "authorization: Bearer $token" '${AZURITE}/blobs?restype=container'
       hypersync certs --nodes a=127.0.0.1:7000 --mechanism raft --out cluster`);
     const [program, configuration] = ['root/current/runtime/runtime.mjs', 'cluster/a/node.yaml'];
-    sandbox.start('node', sandbox.path(program), 'serve', '--config', sandbox.path(configuration));
+    start('node', sandbox.path(program), 'serve', '--config', sandbox.path(configuration));
     await succeed('hypersync status --wait 60; hypersync propose color blue');
   });
   beforeEach(() => writeFileSync(sandbox.path('requests.log'), ''));
@@ -143,7 +146,7 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
 
     const variables = Object.entries({ ...NETWORK, ...env }).map(([name, value]) => `${name}=${value}`);
     const serve = [source('../../../registry/src/main.ts'), 'serve', '--tree', ...tree.split(' '), '--port', `${port}`];
-    await stack.use(sandbox.start('env', '-C', sandbox.folder, ...variables, 'node', ...serve)).firstLine();
+    await stack.use(start(...variables, 'node', ...serve)).firstLine();
     const get = `curl -fsS --noproxy 127.0.0.1 --cacert ca.crt -H 'authorization: Bearer ${license}'`;
     const raft = `http://127.0.0.1:${port}/@hypersync/mechanism-raft`;
     const tarball = await succeed(`file=$(${get} ${raft} | grep -o '[^/]*\\.tgz' | head -n 1)
