@@ -109,7 +109,7 @@ export class HealthMonitor {
     void this.selfCheck.stop();
   }
 
-  /** Tells the peers the final length of the log, by which they recognize an old copy. Call it after closing the log. */
+  /** Tells the peers the final length of the closed log, by which they recognize an old copy. */
   sendLastReport(): void {
     const status = this.#timer === undefined ? null : this.#ownStatus();
     if (status !== null) this.exchange.broadcast(status.progress);
