@@ -15,6 +15,7 @@ readonly NETWORK_PACKAGES=(
 )
 # Debian has none of these, or only old ones.
 readonly LINT_PACKAGES=(actionlint=1.7.12)
+readonly SCHEDULER_PACKAGES=(util-linux=2.42.2)
 readonly KUBERNETES_PACKAGES=(
   kubernetes-helm=4.2.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 docker-compose=5.5.1 cosign=3.0.4 grpcurl=1.9.3
 )
