@@ -48,8 +48,16 @@ export class GitOps {
   /** Renders new manifests, and returns once the loop has applied them. */
   async commit(chart: string, values: object): Promise<void> {
     this.#cluster.write('gitops-values.yaml', JSON.stringify(values));
+    const manifests = await this.#release.run(`helm template hypersync ${chart} --values gitops-values.yaml`);
+    this.#cluster.write('gitops-all.yaml', manifests);
+    // The controller's code is most of the text, and nothing else writes it, so it is applied once for each commit.
+    const { code = [], others = [] } = Object.groupBy(manifests.split(/^(?=---$)/m), (object) =>
+      /^data:\n +[\w-]+\.mjs:/m.test(object) ? 'code' : 'others',
+    );
+    this.#cluster.write('gitops-code.yaml', code.join(''));
+    this.#cluster.write('gitops.new', others.join(''));
     await this.#release.run(`
-      helm template hypersync ${chart} --values gitops-values.yaml >gitops.new
+      [ ! -s gitops-code.yaml ] || ${APPLY} --filename gitops-code.yaml
       mv gitops.new gitops.yaml`);
     // It forces no conflict, so a field that somebody else owns ends the loop with an error.
     this.#loop ??= this.#release.run(`
@@ -73,7 +81,7 @@ export class GitOps {
 
   /** Rejects if applying the manifests would change any object. */
   async checkInSync(): Promise<void> {
-    await this.#release.run('kubectl diff --server-side --field-manager gitops --filename gitops.yaml >&2');
+    await this.#release.run('kubectl diff --server-side --field-manager gitops --filename gitops-all.yaml >&2');
   }
 
   async stop(): Promise<void> {
