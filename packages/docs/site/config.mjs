@@ -32,6 +32,14 @@ const listModules = {
   },
 };
 
+/** Only browsers search, but VitePress would index every page again for the bundle that renders the HTML files. */
+const indexOnce = {
+  name: 'index-once',
+  enforce: 'pre',
+  apply: ({ build }) => Boolean(build?.ssr),
+  load: (id) => (id === '/@localSearchIndex' ? 'export default {}' : null),
+};
+
 export default {
   title: 'HyperSync',
   description: 'The manual of HyperSync',
@@ -50,7 +58,7 @@ export default {
     outline: [2, 3],
     search: { provider: 'local', options: { detailedView: true, miniSearch } },
   },
-  vite: { plugins: [listModules], build: { reportCompressedSize: false, chunkSizeWarningLimit: Infinity } },
+  vite: { plugins: [listModules, indexOnce], build: { reportCompressedSize: false, chunkSizeWarningLimit: Infinity } },
   buildEnd({ outDir }) {
     cpSync('pages', outDir, { recursive: true, filter: (path) => !path.endsWith('.md') });
     cpSync(MERMAID, join(outDir, 'mermaid.js'));

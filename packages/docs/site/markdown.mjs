@@ -1,3 +1,6 @@
+/** The HTML of each block of code. VitePress renders a page once for the site and once for the search index. */
+const highlighted = new Map();
+
 /** Renders the pages as a Git host does: with the same anchors, and without Vue's or VitePress's own syntax. */
 export const markdown = {
   html: false,
@@ -12,6 +15,8 @@ export const markdown = {
   },
   config(md) {
     md.disable('emoji');
+    const { highlight } = md.options;
+    md.options.highlight = (...args) => highlighted.getOrInsertComputed(JSON.stringify(args), () => highlight(...args));
     const { rules } = md.renderer;
     for (const name of ['text', 'code_inline']) {
       const render = rules[name];
