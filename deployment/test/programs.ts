@@ -11,7 +11,9 @@ export const isInstalled = (program: string): boolean =>
 
 /** What a command printed. Throws where it fails, or only warns. */
 export function outputOf([program = '', ...args]: readonly string[], input = ''): string {
-  const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', input });
+  // Helm spends a third of its time collecting garbage, and ends long before it needs to.
+  const env = { ...process.env, GOGC: 'off' };
+  const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', input, env });
   if (status !== 0 || stderr !== '') throw new Error(`${program} ended with ${status}: ${stderr}${stdout}`);
   return stdout;
 }
