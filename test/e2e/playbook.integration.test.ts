@@ -9,6 +9,8 @@ import { SHORT_SELF_TEST } from './harness/node-flags.ts';
 import { run, Vendor } from './harness/vendor.ts';
 
 const PLAYBOOK = fileURLToPath(new URL('../../deployment/ansible/hypersync.yml', import.meta.url));
+/** By default, Ansible looks for a task's result every millisecond, and compresses each module for the transfer. */
+const CONFIGURATION = '[defaults]\ninternal_poll_interval = 0.05\nmodule_compression = ZIP_STORED\n';
 
 it('the playbook changes a host once and for a renewed license, and --check agrees', async () => {
   const vendor = await Vendor.create();
@@ -34,10 +36,12 @@ it('the playbook changes a host once and for a renewed license, and --check agre
   expect(Object.keys(vars).sort()).toEqual(Object.keys(variables).sort());
   const host = { ansible_connection: 'local', ansible_become: false, ansible_python_interpreter: '/usr/bin/python3' };
   writeFileSync(vendor.path('inventory.json'), JSON.stringify({ hypersync: { hosts: { host }, vars: variables } }));
+  writeFileSync(vendor.path('ansible.cfg'), CONFIGURATION);
+  const folders = { ANSIBLE_HOME: vendor.path('ansible'), ANSIBLE_CONFIG: vendor.path('ansible.cfg') };
+  const env = { ...SHORT_SELF_TEST, ...folders, ANSIBLE_PIPELINING: 'true', LC_ALL: 'C.UTF-8' };
   const changes = async (...flags: string[]): Promise<number> => {
-    const folders = { ANSIBLE_HOME: vendor.path('ansible'), ANSIBLE_PIPELINING: 'true', LC_ALL: 'C.UTF-8' };
     const args = ['-i', vendor.path('inventory.json'), PLAYBOOK, ...flags];
-    const { code, stdout, stderr } = await run('ansible-playbook', args, { ...SHORT_SELF_TEST, ...folders });
+    const { code, stdout, stderr } = await run('ansible-playbook', args, env);
     expect(code, stdout + stderr).toBe(0);
     return Number(/changed=(\d+)/.exec(stdout)?.[1]);
   };
