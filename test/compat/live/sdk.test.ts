@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Vendor } from '../../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import { fixture, Scratch } from '../harness/fixture.ts';
-import { installLibraries } from '../harness/published.ts';
 import { NEWEST } from '../releases.ts';
 import { compilerErrorsIn } from '../surface/compiler.ts';
 
@@ -35,7 +35,9 @@ declare global {
 const scratch = new Scratch();
 const current = join(scratch.path, 'current');
 beforeAll(async () => {
-  await installLibraries(current);
+  const vendor = await Vendor.create();
+  await using _vendor = { [Symbol.asyncDispose]: () => vendor.close() };
+  installBuilds(vendor.path('vendor'), current);
   for (const name of ['vitest', 'yaml'])
     symlinkSync(join(CURRENT.root, 'node_modules', name), join(current, 'node_modules', name));
 });
@@ -69,8 +71,9 @@ function errorsInManual(checkout: Checkout, project: string): readonly string[] 
   return errors.map((error) => error.slice(project.length + 1));
 }
 
-async function installReleased(project: string): Promise<void> {
-  for (const tarball of globSync(join(await fixture(NEWEST, 'delivery'), 'vendor/builds/*.tgz'))) {
+/** Unpacks the packages that a vendor's workspace has built into a project's `node_modules`. */
+function installBuilds(workspace: string, project: string): void {
+  for (const tarball of globSync(join(workspace, 'builds/*.tgz'))) {
     const folder = join(project, 'node_modules/@hypersync', basename(tarball).replace(/-[\d.]+\.tgz$/, ''));
     mkdirSync(folder, { recursive: true });
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1'], { cwd: folder });
@@ -86,7 +89,7 @@ it('the released and the current examples and templates compile against the publ
 it('the code in the released manual has no error that it did not have against the released packages', async () => {
   const checkout = await checkOut(NEWEST);
   const released = join(scratch.path, 'released');
-  await installReleased(released);
+  installBuilds(join(await fixture(NEWEST, 'delivery'), 'vendor'), released);
   // A fragment has errors against any packages, because it leaves out some declarations.
   const placeOf = (error: string): string => error.split(': ')[0]!;
   const known = new Set(errorsInManual(checkout, released).map(placeOf));
