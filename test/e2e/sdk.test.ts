@@ -24,6 +24,7 @@ function runIn(cwd: string, program: string, ...args: string[]): Promise<Complet
   const env = {
     PATH: `${join(ownCheckout(), 'node_modules/.bin')}:${process.env['PATH']}`,
     HOME: vendor.path('home'),
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     npm_config_registry: `${registry}/no-public-packages/`,
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
@@ -68,7 +69,7 @@ describe('a new mechanism', () => {
     const broken = vendor.path('broken');
     cpSync(mechanism, broken, { recursive: true });
     replaceIn(join(broken, 'src/replica.ts'), '!this.#members.hasMajority(answered)', 'answered.length < 1');
-    const { code, stdout } = await runIn(broken, 'npm', 'test');
+    const { code, stdout } = await runIn(broken, process.execPath, '--test', 'test/compliance.test.ts');
     expect(code).toBe(1);
     expect(stdout).toContain('linearizability');
     expect(stdout).toMatch(/HYPERSYNC_SEED=\d+ npm test/);
@@ -127,15 +128,11 @@ describe('a new mechanism', () => {
     await succeedIn(mechanism, process.execPath, 'entries.ts');
   });
 
-  it('compiles, passes the keyed checks and builds if it starts from the keyed template', async () => {
+  it('passes the type check and the linter if it starts from the keyed template', async () => {
     const keyed = vendor.path('my-map');
     await vendor.publish('new', 'my-map', '--keyed', '--out', keyed, '--registry', registry);
     cpSync(join(mechanism, 'node_modules'), join(keyed, 'node_modules'), { recursive: true });
     await checkSources(keyed);
-    const tests = await succeedIn(keyed, process.execPath, '--test', '--test-name-pattern', 'scan|in the sandbox');
-    expect(tests).toMatch(/imports a scan[^]*runs in the sandbox/);
-    const { json } = await vendor.publish('build', keyed, '--output', 'json');
-    expect(json.packages).toMatchObject([{ name: '@hypersync/mechanism-my-map' }]);
   });
 
   it('builds to the same bytes with and without node_modules', async () => {

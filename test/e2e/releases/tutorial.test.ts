@@ -10,13 +10,12 @@ import { BackgroundProcess } from '../../harness/process.ts';
 import { SHORT_SELF_TEST } from '../harness/node-flags.ts';
 import { Vendor } from '../harness/vendor.ts';
 
-/** Except for builds, `hyper-publish` sends its arguments to descriptor 3, and runs the script that comes back. */
+/** `hyper-publish` sends its arguments to descriptor 3, and runs the script that comes back. */
 const PROLOGUE = String.raw`
 set -e
 ip link set lo up
 hyper-registry() { exec node "$CHECKOUT/registry/src/main.ts" "$@"; }
 hyper-publish() {
-  [ "$1" != build ] || { node "$CHECKOUT/packages/delivery/publisher/src/main.ts" "$@"; return; }
   (IFS=$'\t'; echo "$*" >&3)
   read -r -d '' answer <&3
   eval "$answer"
@@ -120,6 +119,7 @@ test(
   async () => {
     const { vendor, blocks } = await follow('second-version.md');
     const [tested, , upgraded, raised] = blocks.slice(3);
+    expect(tested).toMatch(/imports a scan[^]*runs in the sandbox/);
     expect(tested).toMatch(/✔ runs beside the previous build/);
     expect(upgraded).toMatch(/broadcastMs +200 +chosen by the operator/);
     expect(raised).toContain('The cluster is now at format 2 of my-map.');
