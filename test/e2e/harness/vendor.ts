@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systemClock } from '@hypersync/base';
-import { loadCatalog } from '@hypersync/manifest';
+import { loadCatalog, type TierId } from '@hypersync/manifest';
 import { issueCertificates } from '@hypersync/network';
 import { secretOf } from '@hypersync/registry-client';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
@@ -48,6 +48,11 @@ function withJson({ code, stdout, stderr }: Omit<Run, 'json'>): Run {
     // The output is not JSON.
   }
   return { code, stdout, stderr, json };
+}
+
+/** Whether a command of `hyper-publish` bundles the installer or all packages, and not only those that it names. */
+function isLargeBuild([command, first = '--']: readonly string[]): boolean {
+  return command === 'installer' || (command === 'build' && first.startsWith('--'));
 }
 
 const quietlyAt = (port: string): string[] => ['--port', port, '--log-level', 'silent'];
@@ -99,10 +104,10 @@ export class Vendor {
     return join(this.folder, ...parts);
   }
 
-  /** Runs `hyper-publish`. Builds get a process, because the bundler and the compiler would keep their memory. */
+  /** Runs `hyper-publish`. Large builds get a process, because the bundler would keep its memory. */
   async publish(...args: string[]): Promise<Run> {
     const line = [...args, '-w', this.path('vendor'), '--passphrase-file', this.path('pass')];
-    const done = ['build', 'installer'].includes(args[0] ?? '')
+    const done = isLargeBuild(args)
       ? await run(process.execPath, [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...line])
       : withJson(await publisherInProcess(line, { clock: systemClock, env: bareEnvironment() }));
     if (done.code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ended with ${done.code}:\n${done.stderr}`);
@@ -113,9 +118,14 @@ export class Vendor {
    * Publishes with only these mechanisms in the Advanced tier. A smaller tier takes less time to install, to verify
    * and to self-test.
    */
-  async publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
+  publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
+    return this.publishTiers({ advanced: mechanisms });
+  }
+
+  /** Publishes with only the given mechanisms in these tiers. */
+  async publishTiers(mechanisms: Partial<Record<TierId, readonly string[]>>): Promise<void> {
     const all = loadCatalog();
-    const tiers = all.tiers.map((tier) => (tier.id === 'advanced' ? { ...tier, mechanisms } : tier));
+    const tiers = all.tiers.map((tier) => ({ ...tier, mechanisms: mechanisms[tier.id] ?? tier.mechanisms }));
     const workspace = openWorkspace({ directory: this.path('vendor'), clock: systemClock });
     await publish(workspace, secretOf(PASSPHRASE), { catalog: { ...all, tiers } });
   }

@@ -19,33 +19,44 @@ import { clientOf, startHosts, type Host } from './hosts.ts';
 
 const WITHIN_AN_UPGRADE = { ...SOON, timeout: 180_000 };
 const MECHANISMS = ['pbft', 'raft', ...(IS_LONG ? ['crdt', 'tendermint'] : [])];
+/** A change to Basic adds one plugin and removes another. */
+const TIERS = { advanced: MECHANISMS, basic: ['gossip', 'raft'] };
 const UPGRADE = ['upgrade', '--yes', '--soak', '1'];
 
 let vendor: Vendor;
 let registry: readonly string[];
 let license: string;
+let bundle: string;
 let before: number;
 let after: number;
 
 beforeAll(async () => {
   vendor = await Vendor.create();
-  await vendor.publishAdvancedWith(MECHANISMS);
+  await vendor.publishTiers(TIERS);
   [license, registry] = await Promise.all([vendor.license('Advanced'), vendor.serveAt('127.0.0.1')]);
   before = (await vendor.install('root', '--tier', 'Advanced', '--license', license, ...registry)).json.release;
   await buildFragileRuntime(vendor);
-  await vendor.publishAdvancedWith(MECHANISMS);
+  await vendor.publishTiers(TIERS);
   after = (await vendor.install('root', 'plan', ...registry)).json.release;
+  // The bundle and the next runtime are made now, because later the clients would go on writing meanwhile.
+  bundle = vendor.path('release.bundle');
+  await vendor.install('root', 'bundle', '--tier', 'Advanced', '--license', license, '--out', bundle, ...registry);
+  await buildFragileRuntime(vendor);
 });
 afterAll(() => vendor?.close());
 
 /** Runs a cluster for the tests of one `describe` block. */
-function useCluster(mechanism: string, ids: readonly string[], hasLoad = true) {
-  const cluster = { hosts: [] as Host[], clients: [] as Client[], load: null as unknown as Load };
+function useCluster(mechanism: string, ids: readonly string[]) {
+  const cluster = {
+    hosts: [] as Host[],
+    clients: [] as Client[],
+    load: null as unknown as Load,
+    startLoad: (): Load => (cluster.load = new Load(cluster.clients, IS_LONG ? BUSY : SPARING)),
+  };
   beforeAll(async () => {
     const hosts = (cluster.hosts = await startHosts(vendor, { name: mechanism, mechanism, ids, source: registry }));
     await untilHealthy(hosts);
     cluster.clients = hosts.map((host) => clientOf(host, hosts));
-    if (hasLoad) cluster.load = new Load(cluster.clients, IS_LONG ? BUSY : SPARING);
   });
   afterAll(async () => {
     const stopped = cluster.load?.stop();
@@ -96,9 +107,11 @@ describe('three Raft members under load', () => {
   });
 
   it('all go back if the release crashes on the second host, and do not take it again', async ({ annotate }) => {
-    const { hosts, load } = cluster;
+    const { hosts } = cluster;
     showLogsOnFailure(hosts);
     const [first, second] = await orderOf(hosts);
+    // The clients write and read from the first upgrade that restarts a node until the last test.
+    const load = cluster.startLoad();
     second!.crashAfter(3000);
     const start = performance.now();
     const { code, stderr } = await first!.hypersync('upgrade', '--yes', '--soak', '4');
@@ -130,8 +143,6 @@ describe('three Raft members under load', () => {
     const { hosts, load } = cluster;
     showLogsOnFailure(hosts);
     const [a, b] = hosts as [Host, Host];
-    const bundle = vendor.path('release.bundle');
-    await vendor.install('root', 'bundle', '--tier', 'Advanced', '--license', license, '--out', bundle, ...registry);
     await b.killUpdater();
     b.source = ['--offline', bundle];
     b.startUpdater();
@@ -182,8 +193,7 @@ describe('three Raft members under load', () => {
     // The hosts have just left the channel's release by hand.
     const choice = JSON.parse(readFileSync(`${hosts[0]!.folder}/root/choice.json`, 'utf8'));
     expect(choice).toMatchObject({ pin: before, declined: [after] });
-    await buildFragileRuntime(vendor);
-    await vendor.publishAdvancedWith(MECHANISMS);
+    await vendor.publishTiers(TIERS);
     await enablePolicy(hosts[1]!, 'open');
     await vi.waitUntil(() => hosts[0]!.updaterLog.includes(`release ${after + 1} has ended`), WITHIN_AN_UPGRADE);
     await untilUpgrade(hosts[0]!, { by: 'unattended', state: 'done' }, allRun(hosts, after + 1));
@@ -251,7 +261,8 @@ const OTHER_CLUSTERS = [
 ];
 
 describe.each(IS_LONG ? OTHER_CLUSTERS : [])('four members of $mechanism', ({ mechanism, isOrdered }) => {
-  const cluster = useCluster(mechanism, ['a', 'b', 'c', 'd'], isOrdered);
+  const cluster = useCluster(mechanism, ['a', 'b', 'c', 'd']);
+  if (isOrdered) beforeAll(() => void cluster.startLoad());
 
   if (isOrdered)
     it('start nothing on the word of one member, and abort on that of two', async () => {
@@ -287,7 +298,7 @@ describe.each(IS_LONG ? OTHER_CLUSTERS : [])('four members of $mechanism', ({ me
     const { hosts } = cluster;
     showLogsOnFailure(hosts);
     await buildFragileRuntime(vendor);
-    await vendor.publishAdvancedWith(MECHANISMS);
+    await vendor.publishTiers(TIERS);
     const { release } = (await vendor.install('root', 'plan', ...registry)).json;
     await enablePolicy(hosts[1]!, 'open');
     await vi.waitUntil(() => hosts[0]!.updaterLog.includes(`release ${release} has ended`), WITHIN_AN_UPGRADE);

@@ -6,6 +6,7 @@ import { connect, type Client } from '@hypersync/client';
 import { publicKeyOf } from '../../../packages/runtime/server/src/configuration/signing-key.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
+import { SHORT_SELF_TEST } from '../harness/node-flags.ts';
 import { copyTree, run, type Run, type Vendor } from '../harness/vendor.ts';
 
 const DID_NOT_STOP = 'service: the node did not stop within 60 s.';
@@ -18,6 +19,7 @@ flock 8
 flock -n 9 || { kill -s "$2" "$(cat node.pid)"; flock -w 60 9; } ||
   { echo '${DID_NOT_STOP}' >>node.log; kill -s KILL "$(cat node.pid)"; flock 9; }
 [ "$1" = restart ] || exit 0
+unset NODE_OPTIONS
 [ ! -e clock ] || export NODE_OPTIONS='--require ./clock.cjs'
 [ ! -e throughput ] || export HYPERSYNC_OPTIMIZE=throughput
 CRASH_AFTER_MS=$(cat crash 2>/dev/null) root/bin/hypersync serve --config "$(cat config)" >>node.log 2>&1 8>&- &
@@ -115,7 +117,9 @@ export class Host {
   /** @param niceness Keeps the updater's self-tests from starving the nodes, which share this machine's cores. */
   startUpdater(niceness = 0): void {
     const flags = ['--node', this.config, '--restart', './service restart TERM', ...this.source];
-    this.#updater = new BackgroundProcess(this.#program('hyper-install'), ['updater', ...flags], { cwd: this.folder });
+    const selfTest = process.env['VITEST'] === undefined ? {} : SHORT_SELF_TEST;
+    const options = { cwd: this.folder, env: { ...process.env, ...selfTest } };
+    this.#updater = new BackgroundProcess(this.#program('hyper-install'), ['updater', ...flags], options);
     if (niceness > 0) setPriority(this.#updater.child.pid!, Math.min(19, getPriority() + niceness));
   }
 
