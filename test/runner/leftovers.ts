@@ -7,6 +7,8 @@ import { getCallSites } from 'node:util';
 const MAX_HEAP_MIB = 512;
 /** The objects whose functions tests replace, for example to control the time. */
 const WATCHED = { globalThis, process, performance, Date, Math };
+/** Each copy of tslib writes its helpers, such as `__extends`, over those of the last copy that was loaded. */
+const TSLIB_HELPER = /^__[a-z]/;
 
 /** The state of a worker that a file must leave as it found it. */
 export interface WorkerState {
@@ -74,7 +76,7 @@ function watchedFunctions(): ReadonlyMap<string, unknown> {
   for (const [owner, object] of Object.entries(WATCHED)) {
     // Descriptors do not trigger the getters with which Node loads its globals on first use.
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(object)))
-      if (typeof value === 'function') functions.set(`${owner}.${name}`, value);
+      if (typeof value === 'function' && !TSLIB_HELPER.test(name)) functions.set(`${owner}.${name}`, value);
   }
   return functions;
 }
