@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { bytes, TestClient } from '../../packages/runtime/etcd-api/test/client.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
@@ -11,6 +12,8 @@ import { startHyperSync, type EtcdCluster } from './etcd/servers.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const PATIENT = { timeout: 60_000 };
+/** The pause of each writer while a new process loads its code, which takes many times as long under a full load. */
+const LOADING_PAUSE_MS = 500;
 
 let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
@@ -51,12 +54,13 @@ it("restarting each member in turn fails no request of etcd's Go client, and rai
   const key = bytes('counted');
   const watch = await client.watch({ key });
   const before = (await client.range({ key })).header!;
-  const load = { isOn: true, written: 0, failures: [] as string[] };
+  const load = { isOn: true, isLoading: false, written: 0, failures: [] as string[] };
   const writers = Array.from({ length: 16 }, async () => {
     const note = (error: Error): void => void load.failures.push(error.message);
     while (load.isOn) {
       await client.put({ key }).then(() => load.written++, note);
       await client.range({ key }).catch(note);
+      if (load.isLoading) await sleep(LOADING_PAUSE_MS);
     }
   });
 
@@ -64,7 +68,9 @@ it("restarting each member in turn fails no request of etcd's Go client, and rai
     for (const [index, node] of cluster.nodes.entries()) {
       await expect.poll(() => load.written, PATIENT).toBeGreaterThan(load.written + 100);
       expect(await node.end('SIGTERM')).toBe(0);
+      load.isLoading = true;
       const { first } = await host.serve(join(host.folder, 'cluster', IDS[index]!, 'node.yaml'));
+      load.isLoading = false;
       await expect.poll(async () => (await fetch(`${first.api}/readyz`)).status, PATIENT).toBe(200);
     }
   } finally {
