@@ -71,7 +71,8 @@ export class RealEngine implements AsyncDisposable {
     // The shell stays as the first process of the namespace, which has to reap orphans.
     const script = 'mount -t tmpfs tmpfs /run && dockerd "$@"; exit';
     this.#daemon = new BackgroundProcess('unshare', [...this.#namespaces, 'sh', '-c', script, '-', ...flags], {
-      env: { PATH },
+      // The engine runs its own program twice for each container, and spends a third of each start collecting garbage.
+      env: { PATH, GOGC: '400' },
       maxOutputLength: 10_000,
     });
     await this.#daemon.untilReady(() => this.#connect(), { intervalMs: 100, timeoutMs: 120_000 });
