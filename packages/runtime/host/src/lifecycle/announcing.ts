@@ -82,7 +82,7 @@ function commonPartOf(node: Lifecycle): CommonPart {
     signature: signature ?? '',
     supported: supportedBy(node),
     // The facts were gathered before the event, and the event may have ended the node's right to vote.
-    isReady: facts.isReady && votes(node),
+    isReady: votes(node) && facts.isReady(),
     ...(facts.lacksWrites && { lacksWrites: true }),
     ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
   };

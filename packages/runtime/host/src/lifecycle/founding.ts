@@ -7,6 +7,7 @@ import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { parseNonMember } from '@hypersync/network';
 import { encodeVote, type Vote } from './ballots.ts';
+import type { IdentityReport } from '../epoch/identity.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { remember } from './admission.ts';
 import { acceptedId, chosenId, foundingVoteOf, newBallot, nextVote, parseVote, type Votes } from './founding-vote.ts';
@@ -125,12 +126,17 @@ function listenMs(node: Lifecycle): number {
   return haveAllAnswered ? 0 : BRIEF_LISTEN_MS;
 }
 
+/** Every step of a founder needs the votes of all its peers several times. */
+const reportedVotes = new WeakMap<IdentityReport, Vote | null>();
+const voteIn = ({ vote }: IdentityReport): Vote | null => (vote === null ? null : parseVote(vote));
+
 function knownVotes(node: Lifecycle, own = foundingVoteOf(node)): Votes {
   const { self } = node.setup;
   const known = new Map([[self, own]]);
   for (const id of othersOf(node)) {
-    const text = peerOf(node, id).report?.vote;
-    const vote = text == null || isMisconfigured(node, id) ? null : parseVote(text);
+    const { report } = peerOf(node, id);
+    const vote =
+      report === null || isMisconfigured(node, id) ? null : reportedVotes.getOrInsertComputed(report, voteIn);
     if (vote !== null) known.set(id, vote);
   }
   return { self, votes: known, isQuorum: (founders) => isQuorum(node, founders) };

@@ -437,8 +437,7 @@ export class EpochManager {
       unreached: this.health.unreached,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
-      // Only the identity report needs this costly judgement.
-      isReady: member !== null && this.lifecycle.setup.identity !== null && this.health.judge().ready,
+      isReady: () => member?.driver.lastStatus?.ready === true && this.health.judge().ready,
       status: member?.driver.lastStatus ?? null,
     };
   }
