@@ -1,12 +1,8 @@
 import { sha256 } from '../sha256.ts';
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
-
 /** Encodes a hash as lowercase hex, for use as a key in maps and in the durable image. */
 export function hashKey(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += HEX[byte];
-  return text;
+  return bytes.toHex();
 }
 
 /** Packs the first 128 bits of a hash into eight UTF-16 code units, as a compact key for large maps. */
