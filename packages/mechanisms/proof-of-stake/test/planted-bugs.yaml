@@ -167,7 +167,7 @@
   run: { test: { file: test/pace.test.ts, name: follow more than a third of the stake } }
 - id: times-out-alone
   file: src/pace/by-messages.ts
-  anchor: "if (pacemaker.commonEpoch(votingSets(present)) >= present.epoch) pacemaker.slotBegan ??= s.now;"
+  anchor: "pacemaker.slotBegan ??= pacemaker.commonEpoch(votingSets(present)) >= present.epoch ? s.now : null;"
   replacement: "pacemaker.slotBegan ??= s.now;"
   story: >-
     Slots time out without a supermajority in the epoch. A member that is cut off attests far ahead of the others, and

@@ -48,7 +48,7 @@ function nextSlot(s: State, pacemaker: Pacemaker): number {
   }
 
   const { present } = s;
-  if (pacemaker.commonEpoch(votingSets(present)) >= present.epoch) pacemaker.slotBegan ??= s.now;
+  pacemaker.slotBegan ??= pacemaker.commonEpoch(votingSets(present)) >= present.epoch ? s.now : null;
   const waited = pacemaker.slotBegan === null ? null : s.now - pacemaker.slotBegan;
   const proposer = proposerOf(present, s.slot, s.rules);
   const isBlockDue = (): boolean => (waited ?? 0) >= proposerPatience(s) || hasVotesToPropose(s, present);

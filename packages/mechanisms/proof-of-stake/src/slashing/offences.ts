@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { hashKey, type ByteReader, type ByteWriter, type Signed } from '@hypersync/consensus-kit';
+import { sameBytes, type ByteReader, type ByteWriter, type Signed } from '@hypersync/consensus-kit';
 import * as governance from '@hypersync/governance';
 import { MAX_SIGNATURE, readStatement, type AttestationData } from '../chain/attestation.ts';
 
@@ -16,7 +16,7 @@ const MAX_EVIDENCE_BYTES = 2 * (MAX_PAYLOAD + MAX_SIGNATURE) + 128;
 export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null {
   const a = readStatement(first);
   const b = readStatement(second);
-  if (a === null || b === null || hashKey(first) === hashKey(second)) return null;
+  if (a === null || b === null || sameBytes(first, second)) return null;
   if (a.t === 'proposal' || b.t === 'proposal') {
     return a.t === 'proposal' && b.t === 'proposal' && a.slot === b.slot ? 'double-proposal' : null;
   }
