@@ -51,7 +51,8 @@ describe.for(MECHANISMS)('%s with its defaults', (mechanism) => {
       const member = (id: NodeId) => ({ publicKey: id, weight: weights[nodes.indexOf(id)]! });
       const options = { ...NETWORKED, mechanisms: [mechanism], nodes, member, realDurations: true };
       const survivorsOf = (down: readonly NodeId[]) => nodes.filter((id) => !down.includes(id));
-      const { value: quorum } = await inWorld(options, async (world) => quorumOf(descriptor, world.node('a').epoch));
+      const alone = { ...options, late: survivorsOf(['a']) };
+      const { value: quorum } = await inWorld(alone, async (world) => quorumOf(descriptor, world.node('a').epoch));
       const failures = worstFailures(nodes, (down) => down.length < nodes.length && quorum.isMetBy(survivorsOf(down)));
       expect(failures.length).toBeGreaterThan(0);
 

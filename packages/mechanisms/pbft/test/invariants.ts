@@ -121,12 +121,9 @@ export function newViewHoldsCommitted(): Invariant {
 export function nobodyHonestQuarantined(): Invariant {
   return {
     name: 'no correct replica is quarantined',
-    start:
-      () =>
-      (nodes, { id, mechanism }) => {
-        if (!(mechanism instanceof Replica)) return null;
-        const victim = mechanism.observe().quarantined.find((peer) => nodes.some((node) => node.id === peer));
-        return victim === undefined ? null : `${id} quarantines ${victim}`;
-      },
+    start: () => (nodes, changed) => {
+      const victim = observationOf(changed)?.quarantined.find((peer) => nodes.some((node) => node.id === peer));
+      return victim === undefined ? null : `${changed.id} quarantines ${victim}`;
+    },
   };
 }

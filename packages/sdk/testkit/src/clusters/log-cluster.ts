@@ -252,8 +252,9 @@ export class Cluster<G extends Guarantee> {
     for (const { token, writes } of effects.persist) node.buffered.push({ token, writes });
     for (const { to, lane, bytes, after } of effects.send) {
       const targets = to === 'all' ? [...this.sites.keys()].filter((id) => id !== node.id) : [to];
+      const text = this.#plugin.describeMessage(bytes);
       for (const target of targets) {
-        const message = { from: node.id, to: target, lane, bytes, text: this.#plugin.describeMessage(bytes) };
+        const message = { from: node.id, to: target, lane, bytes, text };
         if (after === undefined) this.#send(message);
         else node.gated.push({ letter: message, after });
       }
@@ -296,7 +297,13 @@ export class Cluster<G extends Guarantee> {
     if (this.#entered.get(message.from) !== this.#entered.get(message.to) || !this.passes(message)) return;
     const jitter = this.#rng.nextInt(200);
     const at = this.now + (this.#options.latency ?? 1000) + jitter;
-    this.#inFlight.splice(this.#inFlight.findLastIndex((other) => other.at <= at) + 1, 0, { at, message });
+    let [place, end] = [0, this.#inFlight.length];
+    while (place < end) {
+      const middle = (place + end) >> 1;
+      if (this.#inFlight[middle]!.at <= at) place = middle + 1;
+      else end = middle;
+    }
+    this.#inFlight.splice(place, 0, { at, message });
   }
 
   /** Advances time by `micros`, firing timers and delivering messages in time order. */
