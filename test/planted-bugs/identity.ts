@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 
 const SEEDS = 40;
+/** Where the search for a bug begins, if not at 1. This seed finds it today, and the search goes on if it fails. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = { 'votes-before-asking': 10 };
 
 /** The file in packages/runtime/host/src, the correct text and its replacement. */
 const BUGS: Readonly<Record<string, readonly [string, string, string]>> = {
@@ -26,7 +28,8 @@ const IGNORES_OBJECTIONS = [
   'false)) return;',
 ] as const;
 
-const bug = BUGS[process.argv[2] ?? ''];
+const name = process.argv[2] ?? '';
+const bug = BUGS[name];
 if (bug === undefined) throw new Error(`Name one of these bugs: ${Object.keys(BUGS).join(', ')}.`);
 for (const [file, correct, wrong] of [bug, IGNORES_OBJECTIONS]) {
   const target = new URL(`../../packages/runtime/host/src/${file}`, import.meta.url);
@@ -43,7 +46,8 @@ const { WIPES } = await import('../lifecycle/searches.ts');
 
 /** Only a vote counts. Under some schedules, another check of the host stops the node before it casts one. */
 async function findVote(): Promise<string | null> {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (let tried = 0; tried < SEEDS; tried++) {
+    const seed = 1 + (((FIRST_SEEDS[name] ?? 1) - 1 + tried) % SEEDS);
     const { violation } = await liveAtRandom(seed, { ...WIPES, mechanisms: ['raft'] });
     const failure = `seed ${seed}: ${violation?.message.split('\n')[0]}`;
     if (failure.includes('as its former self')) return failure;
