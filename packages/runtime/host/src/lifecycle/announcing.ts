@@ -82,7 +82,7 @@ function commonPartOf(node: Lifecycle): CommonPart {
     signature: signature ?? '',
     supported: supportedBy(node),
     // The facts were gathered before the event, and the event may have ended the node's right to vote.
-    isReady: votes(node) && facts.isReady(),
+    isReady: facts.isReady && votes(node),
     ...(facts.lacksWrites && { lacksWrites: true }),
     ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
   };

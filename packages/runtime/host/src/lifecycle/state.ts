@@ -135,8 +135,8 @@ export interface Facts {
   readonly isEnding: boolean;
   /** Whether the member has applied no decision. */
   readonly isUnused: boolean;
-  /** Returns whether a write sent to this node can commit. The judgement is costly, and many steps do not need it. */
-  readonly isReady: () => boolean;
+  /** Whether a write sent to this node can commit. */
+  readonly isReady: boolean;
   readonly status: Status | null;
 }
 
@@ -204,7 +204,7 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
 /** Returns the state of a node that has not read its data directory yet. */
 export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds): Lifecycle {
   const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
-  const health = { isReady: () => false, lacksWrites: false, unreached: [] };
+  const health = { isReady: false, lacksWrites: false, unreached: [] };
   return {
     setup,
     facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism, ...health },

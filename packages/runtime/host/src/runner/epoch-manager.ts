@@ -437,7 +437,11 @@ export class EpochManager {
       unreached: this.health.unreached,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
-      isReady: () => member?.driver.lastStatus?.ready === true && this.health.judge().ready,
+      // Only the identity report needs this costly judgement, and a node is never ready before its mechanism.
+      isReady:
+        member?.driver.lastStatus?.ready === true &&
+        this.lifecycle.setup.identity !== null &&
+        this.health.judge().ready,
       status: member?.driver.lastStatus ?? null,
     };
   }
