@@ -19,7 +19,7 @@ export const INTEGRATION_FILES = '**/*.integration.test.ts';
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
 /** It cannot carry the tag for slow tests, because vendors get a copy of it. */
 const KEYED_TEMPLATE = 'packages/sdk/template/keyed/test/compliance.test.ts';
-/** These need a folder that `hyper-publish new` has completed, so sdk.test.ts runs them. */
+/** These need a folder that `hyper-publish new` has completed, so sdk.test.ts and the tutorials run them. */
 const TEMPLATES_IN_SANDBOX = 'packages/sdk/template/**/sandbox.test.ts';
 /** A cheap test in the simulated cluster for the examples and for each of its interfaces, and the counts of work. */
 const QUICK_SIMULATIONS = [
