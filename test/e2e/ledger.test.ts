@@ -1,6 +1,5 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@hypersync/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
@@ -12,8 +11,6 @@ const SOON = { timeout: 30_000, interval: 200 };
 
 /** The example's processes, installed as its README says. */
 class Members {
-  /** Resolves when the member that was started last is serving. */
-  started: Promise<unknown> = Promise.resolve();
   readonly #host: NodeHost;
   readonly #running = new Map<string, BackgroundProcess>();
 
@@ -46,8 +43,7 @@ class Members {
       ...flags,
     ]);
     this.#running.set(id, member);
-    this.started = member.firstLine();
-    await this.started;
+    await member.firstLine();
   }
 
   async end(id: string, signal: NodeJS.Signals) {
@@ -115,11 +111,7 @@ it(
     const underLoad = async (event: () => Promise<unknown>) => {
       const over = new AbortController();
       const load = async () => {
-        while (!over.signal.aborted) {
-          await transfer();
-          // A start takes seconds, in which a few transfers are enough to leave the member behind.
-          await Promise.race([members.started, sleep(200)]);
-        }
+        while (!over.signal.aborted) await transfer();
       };
       await Promise.all([load(), event().finally(() => over.abort())]);
       await expectBalances();
