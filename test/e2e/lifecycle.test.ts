@@ -23,9 +23,10 @@ let load: Load;
 beforeAll(async () => {
   vendor = await Vendor.create();
   await vendor.publishAdvancedWith(MECHANISMS);
-  license = await vendor.license('Advanced');
+  // Built now, published later: then no client has to go on writing meanwhile.
+  [license] = await Promise.all([vendor.license('Advanced'), vendor.publish('build', 'pbft', '--version', PBFT.next)]);
   cluster = new HostCluster(vendor, openLan());
-  await cluster.add(...FOUR);
+  await cluster.add(...THREE);
   report.push(`three hosts ${cluster.lan.kind}`);
 });
 afterAll(async () => {
@@ -57,14 +58,11 @@ async function allRun(hosts: readonly string[], what: object): Promise<void> {
 /** One story: each part goes on where the last one ended, and from the third on clients write and read all the time. */
 describe('three hosts', () => {
   it('install with hyper-install, each over its own network', async () => {
-    // The fourth host and the next release are prepared now, because later the clients would go on writing meanwhile.
-    await Promise.all(FOUR.map(install));
-    await vendor.publish('build', 'pbft', '--version', PBFT.next);
-    await vendor.publishAdvancedWith(MECHANISMS);
+    await Promise.all(THREE.map(install));
   });
 
   it('run hypersync serve with mutual TLS, and refuse a client without a certificate', async () => {
-    await cluster.configure('raft', THREE);
+    await cluster.configure('raft');
     await Promise.all(THREE.map((host) => cluster.serve(host)));
     await allRun(THREE, { epoch: 1, mechanism: { id: 'raft' }, members: THREE.map((id) => ({ id })) });
     const ca = readFileSync(cluster.fileOf('a', 'ca.crt'), 'utf8');
@@ -97,6 +95,8 @@ describe('three hosts', () => {
   });
 
   it('add a fourth member, since pbft needs four', async () => {
+    await cluster.add('d');
+    await install('d');
     await cluster.configure('raft', ['d']);
     await cluster.serve('d');
     await survive('d joins', () => cluster.letIn('d', 'a'));
@@ -119,6 +119,7 @@ describe('three hosts', () => {
   }
 
   it('upgrade the running plugin, one host at a time', async () => {
+    await vendor.publishAdvancedWith(MECHANISMS);
     // A backup and the primary; the other two go on with the old version beside them.
     await change(['d', 'a'], 'upgrade', PBFT.next);
     await allRun(['b', 'c'], { mechanism: { version: PBFT.current } });
