@@ -22,7 +22,7 @@ async function downloadFrom(sources: string[], progress = () => 0) {
     copies: { sources: [], fetchGenesis: async () => null },
     onDone: (_from, bytes) => void done.push(bytes),
   });
-  void download.start(digest);
+  const started = download.start(digest);
   await vi.advanceTimersByTimeAsync(0);
   /** Delivers a chunk from a peer: the correct one, unless `bytes` is given. */
   const gives = async (
@@ -34,7 +34,7 @@ async function downloadFrom(sources: string[], progress = () => 0) {
     download.receive(from, { t: 'part', digest, offset, total: total ?? genesis.length, bytes });
     await vi.advanceTimersByTimeAsync(0);
   };
-  return { download, asked, done, gives };
+  return { download, started, asked, done, gives };
 }
 
 it('a download accepts chunks only from its source, and switches source after bad data, short chunks or silence', async () => {
@@ -93,10 +93,14 @@ it('a part that is still arriving is accepted although its sender has come under
   expect(download.progress?.bytes).toBe(PART);
 });
 
-it('a cancelled download asks for nothing more', async () => {
-  const { download, asked, done, gives } = await downloadFrom(['b']);
+it('a cancelled download ends at once, clears its timer and asks for nothing more', async () => {
+  // Timers of earlier files may fire during `downloadFrom` and set fake ones, so only the difference counts.
+  const { download, started, asked, done, gives } = await downloadFrom(['b']);
+  const timers = vi.getTimerCount();
   download.cancel();
+  await started;
+  expect(vi.getTimerCount()).toBe(timers - 1);
   await gives('b', 0);
   await vi.advanceTimersByTimeAsync(30_000);
-  expect([asked, done, vi.getTimerCount()]).toEqual([['b 0'], [], 0]);
+  expect([asked, done]).toEqual([['b 0'], []]);
 });
