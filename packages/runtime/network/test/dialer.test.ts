@@ -1,8 +1,12 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { setTimeout as setRealTimeout } from 'node:timers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { dial } from '../src/grpc/dialer.ts';
+import { freePort } from '../src/index.ts';
 
 describe.each([
   ['with TLS', {}],
@@ -47,4 +51,22 @@ describe.each([
     close();
     expect(socket.destroyed).toBe(true);
   });
+});
+
+it('a connection that is closed in the turn of its dial stops retrying', { tags: ['slow'] }, async () => {
+  const isOurs = new AsyncLocalStorage<true>();
+  const timers: NodeJS.Timeout[] = [];
+  const spy = vi.spyOn(globalThis, 'setTimeout').mockImplementation((...args: Parameters<typeof setRealTimeout>) => {
+    const timer = setRealTimeout(...args);
+    if (isOurs.getStore()) timers.push(timer);
+    return timer;
+  });
+  onTestFinished(() => spy.mockRestore());
+  const address = `127.0.0.1:${await freePort()}`;
+  const options = { address, tls: null, mismatch: () => undefined, path: '/a/b', metadata: {}, frameBytes: 1 };
+  isOurs.run(true, () => dial(options).close());
+  await sleep(100);
+  expect(timers).not.toEqual([]);
+  // Node has no public way to ask whether a timer is pending.
+  await expect.poll(() => timers.filter((timer) => Reflect.get(timer, '_destroyed') !== true).length).toBe(0);
 });

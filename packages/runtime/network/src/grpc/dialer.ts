@@ -86,7 +86,10 @@ export function dial(options: {
     close() {
       const state = client.getChannel().getConnectivityState(false);
       stream.cancel();
-      client.close();
+      // grpc-js resolves an IP address in the turn after the dial, even if the channel has been closed. That would
+      // revive the channel, which would then retry forever.
+      if (state === connectivityState.READY) client.close();
+      else setImmediate(() => client.close());
       if (state !== connectivityState.READY && state !== connectivityState.SHUTDOWN) connecting.abort();
     },
   };
