@@ -49,12 +49,10 @@ const GENERATORS: readonly (() => Promise<Files>)[] = [
   },
   async () => {
     const { buildPages } = await import('../packages/runtime/web/src/build-pages.ts');
-    const api = new URL('../packages/runtime/api/src/', import.meta.url);
-    const restModules = [new URL('rest.ts', api), new URL('generated/rest-routes.ts', api)];
-    const view = new URL('../packages/services/federation/src/view/', import.meta.url);
+    const [api, federation] = ['packages/runtime/api/src', 'packages/services/federation/src'];
     return [
-      ['packages/runtime/api/src/generated/dashboard-files.ts', buildPages(new URL('dashboard/', api), restModules)],
-      ['packages/services/federation/src/generated/view-files.ts', buildPages(view)],
+      [`${api}/generated/dashboard-files.ts`, await buildPages(join(ROOT, api, 'dashboard'))],
+      [`${federation}/generated/view-files.ts`, await buildPages(join(ROOT, federation, 'view'))],
     ];
   },
   async () => {

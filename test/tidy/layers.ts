@@ -66,7 +66,7 @@ export const PACKAGES: readonly PackageRules[] = [
     '@sigstore/verify @sigstore/bundle @sigstore/protobuf-specs tuf-js @tufjs/models',
   ),
   rules(1, 'packages/runtime/http-server', '', 'fastify'),
-  rules(1, 'packages/runtime/web', 'base', 'fastify'),
+  rules(1, 'packages/runtime/web', 'base', 'fastify preact rolldown'),
   rules(1, 'packages/delivery/entitlement', 'base', 'jose'),
   rules(5, 'packages/delivery/registry-client', 'base manifest entitlement', 'npm-registry-fetch'),
   rules(
@@ -107,7 +107,7 @@ export const PACKAGES: readonly PackageRules[] = [
     7,
     'packages/services/federation',
     'base web client kv-model http-server',
-    'ajv fastify jose @prometheus-io/client',
+    'ajv fastify jose preact @prometheus-io/client',
   ),
   rules(6, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
   rules(9, 'packages/services/rollout', 'base network api', 'rolldown'),
@@ -117,7 +117,7 @@ export const PACKAGES: readonly PackageRules[] = [
     8,
     'packages/runtime/api',
     'base interface schemas manifest web compliance network host access kv-model settings http-server',
-    'fastify ajv',
+    'fastify ajv preact',
   ),
   rules(
     9,

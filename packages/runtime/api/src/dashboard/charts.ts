@@ -1,9 +1,9 @@
-import { g } from '@hypersync/web/dom';
+import { h, type ComponentChild } from 'preact';
 
 const WIDTH = 240;
 
 /** Draws a line chart without axes. Null values leave a gap. */
-export function sparkline(values: readonly (number | null)[], label: string, height = 40): Element {
+export function sparkline(values: readonly (number | null)[], label: string, height = 40): ComponentChild {
   // Scale to the 95th percentile, so that one outlier does not flatten the rest. Higher values are clipped.
   const sorted = values.filter((value) => value !== null && value > 0).toSorted((a, b) => a! - b!);
   const highest = 1.15 * (sorted[Math.floor(sorted.length * 0.95)] ?? 1);
@@ -18,7 +18,7 @@ export function sparkline(values: readonly (number | null)[], label: string, hei
       run = [];
     }
   }
-  return g(
+  return h(
     'svg',
     {
       class: 'spark',
@@ -27,8 +27,8 @@ export function sparkline(values: readonly (number | null)[], label: string, hei
       role: 'img',
       'aria-label': label,
     },
-    g('path', { class: 'base', d: `M0 ${height - 1}H${WIDTH}` }),
-    g('path', { class: 'line', d: runs.join('') }),
+    h('path', { class: 'base', d: `M0 ${height - 1}H${WIDTH}` }),
+    h('path', { class: 'line', d: runs.join('') }),
   );
 }
 
@@ -41,18 +41,18 @@ export function memberDots(
     readonly spare?: boolean;
   }[],
   label: string,
-): Element {
+): ComponentChild {
   const size = 18;
   const width = members.length * size;
-  return g(
+  return h(
     'svg',
     { class: 'dots', viewBox: `0 0 ${width} 40`, width, height: 40, role: 'img', 'aria-label': label },
     members.map(({ here, leads, spare }, i) =>
-      g(
+      h(
         'g',
         { transform: `translate(${i * size + size / 2} 20)` },
-        leads ? g('circle', { class: 'ring', r: 7.5 }) : null,
-        g('circle', { class: dotClass({ here, spare }), r: 4.5 }),
+        leads ? h('circle', { class: 'ring', r: 7.5 }) : null,
+        h('circle', { class: dotClass({ here, spare }), r: 4.5 }),
       ),
     ),
   );

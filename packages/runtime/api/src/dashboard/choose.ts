@@ -1,5 +1,5 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
+import { h, type ComponentChild } from 'preact';
 import type { Comparison, Requests, Results } from '../rest.ts';
 import type { Feed, FeedState } from './feed.ts';
 import { isProblem } from './node-api.ts';
@@ -26,7 +26,7 @@ let pair: readonly [string, string] = ['raft', 'pbft'];
 let comparison: Comparison | null = null;
 
 /** Page that recommends a mechanism for a set of requirements and compares two mechanisms. */
-export function choose(known: FeedState, feed: Feed, redraw: () => void): Child {
+export function choose(known: FeedState, feed: Feed, redraw: () => void): ComponentChild {
   const ask = async (): Promise<void> => {
     const [recommended, compared] = await Promise.all([
       feed.api.call('recommendMechanism', { query: needs }),
@@ -73,42 +73,42 @@ function nullIfRefused(thrown: unknown): null {
   throw thrown;
 }
 
-function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): HTMLElement {
-  const options = (all: readonly (readonly [string, string])[], chosen: string | undefined): Child =>
+function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): ComponentChild {
+  const options = (all: readonly (readonly [string, string])[], chosen: string | undefined): ComponentChild =>
     all.map(([value, text]) => h('option', { value, selected: value === chosen }, text));
   const faults = [
     ['crash', 'crash faults'],
     ['byzantine', 'Byzantine faults'],
   ] as const;
-  const number = (name: 'nodes' | 'failures', least: number): HTMLElement =>
-    h('input', { type: 'number', min: least, max: 1000, value: needs[name] ?? null, oninput: need(name) });
+  const number = (name: 'nodes' | 'failures', least: number): ComponentChild =>
+    h('input', { type: 'number', min: least, max: 1000, defaultValue: needs[name], onInput: need(name) });
   return h(
     'form',
-    { class: 'needs', onsubmit: (event) => event.preventDefault() },
+    { class: 'needs', onSubmit: (event: Event) => event.preventDefault() },
     h('label', {}, h('span', {}, 'Nodes'), number('nodes', 1)),
     h('label', {}, h('span', {}, 'Failures to tolerate'), number('failures', 0)),
     h(
       'label',
       {},
       h('span', {}, 'Fault model'),
-      h('select', { onchange: need('faults') }, options(faults, needs.faults)),
+      h('select', { onChange: need('faults') }, options(faults, needs.faults)),
     ),
     h(
       'label',
       {},
       h('span', {}, 'Consistency'),
-      h('select', { onchange: need('consistency') }, options(CONSISTENCY, needs.consistency)),
+      h('select', { onChange: need('consistency') }, options(CONSISTENCY, needs.consistency)),
     ),
   );
 }
 
-function recommendations(all: readonly Recommendation[], { cluster }: FeedState): Child {
+function recommendations(all: readonly Recommendation[], { cluster }: FeedState): ComponentChild {
   const fitting = all.filter(({ fits }) => fits);
   const [best, ...others] = fitting;
   const rest = all.filter(({ fits }) => !fits);
   const nearest = all.filter(({ nearestIn }) => nearestIn !== undefined);
   // Omit reasons that already appear under the best match.
-  const line = ({ title, reasons }: Recommendation): readonly Child[] => [
+  const line = ({ title, reasons }: Recommendation): readonly ComponentChild[] => [
     title,
     reasons.filter((reason) => best?.reasons.includes(reason) !== true).join('; '),
   ];
@@ -141,15 +141,15 @@ function recommendations(all: readonly Recommendation[], { cluster }: FeedState)
   ];
 }
 
-function mechanismSelect({ mechanisms }: FeedState, chosen: string, onchange: (event: Event) => void): HTMLElement {
+function mechanismSelect({ mechanisms }: FeedState, chosen: string, onChange: (event: Event) => void): ComponentChild {
   return h(
     'select',
-    { onchange },
+    { onChange },
     mechanisms.map(({ id, title }) => h('option', { value: id, selected: id === chosen }, title)),
   );
 }
 
-function comparisonTable({ nodes, mechanisms, aspects }: Comparison): HTMLElement {
+function comparisonTable({ nodes, mechanisms, aspects }: Comparison): ComponentChild {
   const rows = aspects.map(({ title, values }) => [
     title,
     ...values.map(({ text, best }) => (best ? h('strong', { class: 'better' }, text) : text)),

@@ -1,6 +1,6 @@
 import { quiet } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { ago, clock } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { Event as NodeEvent } from '../rest.ts';
 import type { FeedState } from './feed.ts';
 
@@ -10,7 +10,7 @@ let wanted = '';
 let onlyTrouble = false;
 
 /** Page with the filterable event list, newest first. */
-export function events({ events: all }: FeedState, now: number, redraw: () => void): Child {
+export function events({ events: all }: FeedState, now: number, redraw: () => void): ComponentChild {
   const found = all.filter(
     ({ text, id, level }) => (!onlyTrouble || level !== 'info') && `${id} ${text}`.toLowerCase().includes(wanted),
   );
@@ -25,9 +25,9 @@ export function events({ events: all }: FeedState, now: number, redraw: () => vo
   return [
     h(
       'form',
-      { class: 'filter', role: 'search', onsubmit: (event) => event.preventDefault() },
-      h('label', {}, 'Search ', h('input', { type: 'search', oninput: search })),
-      h('label', {}, h('input', { type: 'checkbox', onchange: narrow }), ' Warnings and errors only'),
+      { class: 'filter', role: 'search', onSubmit: (event: Event) => event.preventDefault() },
+      h('label', {}, 'Search ', h('input', { type: 'search', onInput: search })),
+      h('label', {}, h('input', { type: 'checkbox', onChange: narrow }), ' Warnings and errors only'),
       h('output', {}, `${found.length} of ${all.length}`),
     ),
     found.length === 0 ? quiet('No events match.') : eventList(found, now),
@@ -38,7 +38,7 @@ export function events({ events: all }: FeedState, now: number, redraw: () => vo
 }
 
 /** Lists events, newest first. */
-export function eventList(some: readonly NodeEvent[], now: number): HTMLElement {
+export function eventList(some: readonly NodeEvent[], now: number): ComponentChild {
   return h(
     'ol',
     { class: 'events' },

@@ -1,21 +1,21 @@
 import { command, facts, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { figure, quoted } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { Governance, MemberStanding } from '../rest.ts';
 import type { FeedState } from './feed.ts';
 
-const STATES: Readonly<Record<Governance['state'], Child>> = {
+const STATES: Readonly<Record<Governance['state'], ComponentChild>> = {
   active: 'Active. Voting weights follow from stake, reputation and uptime.',
   suspended: 'Suspended, because this mechanism is not a Byzantine total-order one. The stakes are kept.',
   off: ['Off. The configured weights apply. To opt in, run ', command('hypersync governance enable')],
 };
 
 /** Page with the stakes, the voting weights and any forks. */
-export function governance({ governance: report }: FeedState): Child {
+export function governance({ governance: report }: FeedState): ComponentChild {
   if (report === null) return quiet('The node has not reported on governance yet.');
   const { node, epoch, state, threat, members } = report;
   const heads = ['Node', '>Stake', '>Reputation', '>Uptime', '>Votes', 'Quarantine', 'Evidence'];
-  const level = h('span', { class: threat.level !== 'normal' && 'bad' }, threat.level);
+  const level = h('span', { class: threat.level !== 'normal' ? 'bad' : undefined }, threat.level);
   return [
     facts([
       ['Governance', STATES[state]],
@@ -26,10 +26,15 @@ export function governance({ governance: report }: FeedState): Child {
   ];
 }
 
-function rowOf(member: MemberStanding): readonly Child[] {
+function rowOf(member: MemberStanding): readonly ComponentChild[] {
   const { id, isMember, stake, reputation, uptime, weight, isQuarantined, evidence } = member;
   return [
-    h('span', { class: evidence.length > 0 && 'bad' }, id, isMember ? null : h('em', { class: 'tag' }, 'no member')),
+    h(
+      'span',
+      { class: evidence.length > 0 ? 'bad' : undefined },
+      id,
+      isMember ? null : h('em', { class: 'tag' }, 'no member'),
+    ),
     stake === null ? '–' : stake.toLocaleString('en-US'),
     percent(reputation),
     percent(uptime),
@@ -39,7 +44,7 @@ function rowOf(member: MemberStanding): readonly Child[] {
   ];
 }
 
-function forks({ forks: found, diverged }: Governance): Child {
+function forks({ forks: found, diverged }: Governance): ComponentChild {
   if (found.length + diverged.length === 0) return quiet('No fork has been detected.');
   const rows = found.map(({ member, offence, epoch, status }) => [member, offence, String(epoch), status]);
   return [

@@ -1,5 +1,5 @@
 import { quiet } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
+import { h, type ComponentChild } from 'preact';
 import type { Value } from '../rest.ts';
 import type { BrowserState } from './key-browser.ts';
 import { isSameEntry, type Draft, type KeyEditor } from './key-editor.ts';
@@ -10,7 +10,7 @@ import { base64Of, base64UrlOf, bytesOf, isPlainText, keyText } from './stored-b
  * @param state Null while the keys cannot be read. The form stays, so that what the user has typed is not lost.
  * @param done Called with the key once the change has taken effect.
  */
-export function keyForm(editor: KeyEditor, state: BrowserState | null, done: (key: Value) => void): Child {
+export function keyForm(editor: KeyEditor, state: BrowserState | null, done: (key: Value) => void): ComponentChild {
   const { draft } = editor;
   if (draft === null) return null;
   const isDelete = draft.action === 'delete';
@@ -25,7 +25,7 @@ export function keyForm(editor: KeyEditor, state: BrowserState | null, done: (ke
   const key = draft.key === null ? null : h('code', {}, keyText(draft.key));
   return h(
     'form',
-    { id: `draft-${draft.number}`, class: 'editor', onsubmit: (event) => void submit(event) },
+    { key: draft.number, class: 'editor', onSubmit: (event: Event) => void submit(event) },
     h('h2', {}, key === null ? 'New key' : isDelete ? ['Delete ', key, '?'] : ['Write ', key]),
     h('div', {}, isDelete ? null : fields(draft)),
     h(
@@ -39,7 +39,7 @@ export function keyForm(editor: KeyEditor, state: BrowserState | null, done: (ke
       'div',
       { class: 'actions' },
       h('button', { disabled: draft.isSending }, isDelete ? 'Delete the key' : 'Save'),
-      h('button', { type: 'button', class: 'plain', onclick: () => editor.discard() }, 'Cancel'),
+      h('button', { type: 'button', class: 'plain', onClick: () => editor.discard() }, 'Cancel'),
     ),
   );
 }
@@ -47,10 +47,10 @@ export function keyForm(editor: KeyEditor, state: BrowserState | null, done: (ke
 const NO_CONDITIONS =
   'This cluster has no conditional writes. The page checks the key first, but can miss a change that is made at the same time.';
 
-function fields({ key, original }: Draft): Child {
+function fields({ key, original }: Draft): ComponentChild {
   const value = original?.value ?? '';
   const isText = isPlainText(value);
-  const exact = { autocomplete: 'off', spellcheck: 'false' };
+  const exact = { autocomplete: 'off', spellcheck: false };
   return [
     key === null ? h('label', {}, h('span', {}, 'Key'), h('input', { name: 'key', required: true, ...exact })) : null,
     h(
@@ -62,14 +62,14 @@ function fields({ key, original }: Draft): Child {
     h(
       'label',
       {},
-      h('input', { type: 'checkbox', name: 'base64', checked: !isText, disabled: !isText }),
+      h('input', { type: 'checkbox', name: 'base64', defaultChecked: !isText, disabled: !isText }),
       isText ? ' The value is written in Base64' : ' The value is written in Base64, because it is not plain text',
     ),
   ];
 }
 
 /** Tells the user that the open key has changed since the draft began. Only an explicit step overrides that. */
-function conflict(editor: KeyEditor, { key, base }: Draft, state: BrowserState | null): Child {
+function conflict(editor: KeyEditor, { key, base }: Draft, state: BrowserState | null): ComponentChild {
   const open = state?.open ?? null;
   if (key === null || open === null || base64UrlOf(key) !== base64UrlOf(open.key)) return null;
   if (isSameEntry(base, open.entry)) return null;
@@ -85,6 +85,6 @@ function conflict(editor: KeyEditor, { key, base }: Draft, state: BrowserState |
       open.entry === null ? gone : 'Another client has changed this key to the value above.',
     ),
     ' ',
-    h('button', { type: 'button', class: 'plain', onclick: () => editor.rebase(open.entry) }, 'Continue anyway'),
+    h('button', { type: 'button', class: 'plain', onClick: () => editor.rebase(open.entry) }, 'Continue anyway'),
   );
 }

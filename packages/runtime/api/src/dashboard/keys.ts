@@ -1,6 +1,6 @@
 import { facts, quiet, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { bytes, figure } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { Entry, Value } from '../rest.ts';
 import type { BrowserState, KeyBrowser, OpenKey } from './key-browser.ts';
 import type { KeyEditor } from './key-editor.ts';
@@ -11,7 +11,7 @@ import { leaseSection, lockSection, timeLeft } from './leases.ts';
 import { bytesOf, keyText, SHOWN_BYTES, valueText } from './stored-bytes.ts';
 
 /** Page that lists keys by prefix, shows and changes their values, and shows locks and leases. */
-export function keys(browser: KeyBrowser, editor: KeyEditor): Child {
+export function keys(browser: KeyBrowser, editor: KeyEditor): ComponentChild {
   const { state, error } = browser;
   const done = (key: Value): void => {
     location.hash = linkTo({ ...placeIn(location.hash), key });
@@ -30,20 +30,20 @@ export function keys(browser: KeyBrowser, editor: KeyEditor): Child {
   ];
 }
 
-function keyLink(key: Value): Child {
+function keyLink(key: Value): ComponentChild {
   return h('a', { class: 'key', href: linkTo({ ...placeIn(location.hash), key }) }, h('code', {}, keyText(key)));
 }
 
 /** Returns a button that opens the form. */
-function action(label: string, begin: () => void): Child {
-  const onclick = (): void => {
+function action(label: string, begin: () => void): ComponentChild {
+  const onClick = (): void => {
     begin();
     document.querySelector<HTMLElement>('.editor :is(input, textarea, button.plain)')?.focus();
   };
-  return h('button', { type: 'button', class: 'plain', onclick }, label);
+  return h('button', { type: 'button', class: 'plain', onClick }, label);
 }
 
-function filter(state: BrowserState | null, editor: KeyEditor): Child {
+function filter(state: BrowserState | null, editor: KeyEditor): ComponentChild {
   const submit = (event: Event): void => {
     event.preventDefault();
     location.hash = linkTo({
@@ -52,10 +52,10 @@ function filter(state: BrowserState | null, editor: KeyEditor): Child {
     });
   };
   const value = placeIn(location.hash).prefix ?? state?.prefix ?? '';
-  const input = { type: 'search', name: 'prefix', value, autocomplete: 'off', spellcheck: 'false' };
+  const input = { type: 'search', name: 'prefix', defaultValue: value, autocomplete: 'off', spellcheck: false };
   return h(
     'form',
-    { id: 'prefix', class: 'filter', role: 'search', onsubmit: submit },
+    { id: 'prefix', class: 'filter', role: 'search', onSubmit: submit },
     h('label', {}, 'Prefix ', h('input', input)),
     h('button', {}, 'List keys'),
     state?.mayDo.write === true ? action('New key', () => editor.begin('write', null, null)) : null,
@@ -64,9 +64,9 @@ function filter(state: BrowserState | null, editor: KeyEditor): Child {
 }
 
 /** Offers the prefixes of a user who may not read all keys. */
-function shortcuts({ readable }: BrowserState): Child {
+function shortcuts({ readable }: BrowserState): ComponentChild {
   if (readable.length === 0 || readable[0] === '') return null;
-  const link = (prefix: string): Child => [
+  const link = (prefix: string): ComponentChild => [
     ' ',
     h('a', { href: linkTo({ prefix, key: null }) }, h('code', {}, keyText(prefix))),
   ];
@@ -78,11 +78,11 @@ function extent({ entries, before, total, revision }: Listing): string {
   return `${entries.length === 0 ? 'No keys' : range}${revision === 0 ? '' : ` at revision ${revision}`}`;
 }
 
-function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState): Child {
+function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState): ComponentChild {
   if (listing === null) return quiet('No keys were found that you may list. Enter a prefix.');
   const { entries, before, total, revision } = listing;
   if (total === 0) return quiet(prefix === '' ? 'The cluster has no keys.' : 'No key has this prefix.');
-  const row = ({ key, modRevision, version, lease }: Entry): readonly Child[] => [
+  const row = ({ key, modRevision, version, lease }: Entry): readonly ComponentChild[] => [
     keyLink(key),
     ...(revision === 0 ? [] : [modRevision, version, lease === 0 ? '–' : lease]),
   ];
@@ -95,25 +95,25 @@ function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState):
       { class: 'actions' },
       h(
         'button',
-        { disabled: pageEnds.length === 0, onclick: () => browser.turnTo(pageEnds.slice(0, -1)) },
+        { disabled: pageEnds.length === 0, onClick: () => browser.turnTo(pageEnds.slice(0, -1)) },
         'Previous',
       ),
-      h('button', { disabled: isLast, onclick: () => browser.turnTo([...pageEnds, entries.at(-1)!.key]) }, 'Next'),
+      h('button', { disabled: isLast, onClick: () => browser.turnTo([...pageEnds, entries.at(-1)!.key]) }, 'Next'),
     ),
   ];
 }
 
-function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey, editor: KeyEditor): HTMLElement {
+function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey, editor: KeyEditor): ComponentChild {
   // Writing the text form of a replicated data type would replace the object with plain bytes.
   const mayWrite = mayDoWithKey.write && entry?.type === undefined;
   const actions = [
     mayWrite ? action(entry === null ? 'Create' : 'Edit', () => editor.begin('write', key, entry)) : null,
     mayDoWithKey.delete && entry !== null ? action('Delete', () => editor.begin('delete', key, entry)) : null,
   ];
-  const frame = (...children: readonly Child[]): HTMLElement =>
+  const frame = (...children: readonly ComponentChild[]): ComponentChild =>
     h(
       'section',
-      { id: 'entry', tabindex: -1 },
+      { id: 'entry', tabIndex: -1 },
       h('h2', {}, h('code', {}, keyText(key))),
       children,
       editor.draft === null ? h('div', { class: 'actions' }, actions) : null,
@@ -128,8 +128,8 @@ function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey
     ['Version', version],
     ['Lease', entry.lease === 0 ? 'none' : `${entry.lease}${lease === undefined ? '' : `, ${timeLeft(lease)} left`}`],
   ] as const;
-  const shown = (one: Value, label: string): Child =>
-    h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': label }, h('code', {}, valueText(one)));
+  const shown = (one: Value, label: string): ComponentChild =>
+    h('pre', { class: 'value', tabIndex: 0, role: 'region', 'aria-label': label }, h('code', {}, valueText(one)));
   return frame(
     facts([
       ['Size', `${bytes(length)}${typeof value === 'string' ? '' : ', shown in hex'}`],

@@ -1,7 +1,7 @@
 /** @file The sections of the key page that show locks and leases. */
 import { quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { ago, figure } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { Entry, Value } from '../rest.ts';
 import type { BrowserState } from './key-browser.ts';
 import { SHOWN_LEASES, type Lease, type Lock } from './key-reads.ts';
@@ -10,7 +10,7 @@ import { keyText } from './stored-bytes.ts';
 /** The most keys in one cell. */
 const SHOWN_KEYS = 5;
 
-type Link = (key: Value) => Child;
+type Link = (key: Value) => ComponentChild;
 
 /** Describes how much of the TTL of a lease remains. */
 export function timeLeft({ remainingSeconds, ttlSeconds }: Lease): string {
@@ -18,14 +18,14 @@ export function timeLeft({ remainingSeconds, ttlSeconds }: Lease): string {
 }
 
 /** Lists the locks and elections with their holders and waiters. */
-export function lockSection({ locks, leases }: BrowserState, link: Link): Child {
+export function lockSection({ locks, leases }: BrowserState, link: Link): ComponentChild {
   if (locks.length === 0) return null;
-  const links = (entries: readonly Entry[]): Child =>
+  const links = (entries: readonly Entry[]): ComponentChild =>
     keyList(
       entries.map(({ key }) => key),
       link,
     );
-  const row = ({ name, contenders, isComplete }: Lock): readonly Child[] => [
+  const row = ({ name, contenders, isComplete }: Lock): readonly ComponentChild[] => [
     h('code', {}, keyText(name)),
     ...(isComplete
       ? [links(contenders.slice(0, 1)), contenders[0]!.createRevision, links(contenders.slice(1))]
@@ -40,7 +40,7 @@ export function lockSection({ locks, leases }: BrowserState, link: Link): Child 
 }
 
 /** Lists the oldest leases with their keys. */
-export function leaseSection({ leases, leaseKeys }: BrowserState, link: Link): Child {
+export function leaseSection({ leases, leaseKeys }: BrowserState, link: Link): ComponentChild {
   if (leases === null) return null;
   if (leases.length === 0) return section('Leases', quiet('There are no leases.'));
   const rows = leases
@@ -53,7 +53,7 @@ export function leaseSection({ leases, leaseKeys }: BrowserState, link: Link): C
   return section('Leases', table(caption, ['Lease', 'Time left', 'Keys'], rows));
 }
 
-function keyList(keys: readonly Value[], link: Link): Child {
+function keyList(keys: readonly Value[], link: Link): ComponentChild {
   if (keys.length === 0) return '–';
   const more = keys.length > SHOWN_KEYS ? h('li', {}, `and ${figure(keys.length - SHOWN_KEYS)} more`) : null;
   return h(

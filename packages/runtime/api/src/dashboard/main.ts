@@ -1,10 +1,10 @@
-import { h, morph, type Child } from '@hypersync/web/dom';
-import { clock } from '@hypersync/web/format';
+import { Layout } from '@hypersync/web/layout';
+import { Fragment, h, render, type ComponentChild } from 'preact';
 import { choose } from './choose.ts';
 import { events } from './events.ts';
 import { Feed } from './feed.ts';
 import { governance } from './governance.ts';
-import { assess, type Health } from './health.ts';
+import { assess } from './health.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { KeyEditor } from './key-editor.ts';
 import { placeIn } from './key-links.ts';
@@ -19,7 +19,7 @@ import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
 
 /** The pages. Each has a stable URL fragment, such as `#/members`. */
-const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => Child])[] = [
+const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => ComponentChild])[] = [
   ['', 'Overview', (now) => overview(feed.known, now)],
   ['members', 'Members', () => members(feed.known)],
   ['mechanism', 'Mechanism', (now) => mechanism(feed.known, now)],
@@ -47,36 +47,18 @@ function draw(): void {
   const path = pathIn(location.hash);
   const page = PAGES.find(([id]) => id === path) ?? PAGES[0]!;
   const health = assess(feed.known, now);
-  document.title = `${health.state === 'healthy' ? '' : '! '}${page[1]} · HyperSync`;
-  document.documentElement.dataset['state'] = health.state;
-  const wanted = h(
-    'div',
-    { id: 'app' },
-    banner(health),
-    navigation(page[0]),
-    h(
-      'main',
-      { id: 'content', tabindex: -1 },
-      h('h1', {}, page[1]),
-      feed.known.problem?.code === 'HS-2301' ? signIn() : page[2](now),
-    ),
-  );
-  morph(root, wanted);
+  const { heardAt, cluster, problem } = feed.known;
+  const frame = {
+    title: page[1],
+    source: cluster?.node ?? null,
+    health,
+    asOf: heardAt,
+    navigation: navigation(page[0]),
+  };
+  render(h(Layout, frame, problem?.code === 'HS-2301' ? signIn() : h(Fragment, { key: path }, page[2](now))), root);
 }
 
-/** Banner on every page, with the cluster's health and the age of the data. */
-function banner({ state, headline, reason }: Health): HTMLElement {
-  const { heardAt, cluster } = feed.known;
-  return h(
-    'header',
-    { class: state },
-    h('p', { class: 'brand' }, h('b', {}, 'HyperSync'), cluster === null ? null : h('span', {}, cluster.node)),
-    h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'reason' }, reason)),
-    h('p', { class: 'asof' }, heardAt === null ? 'no data yet' : `as of ${clock(heardAt)}`),
-  );
-}
-
-function navigation(present: string): HTMLElement {
+function navigation(present: string): ComponentChild {
   return h(
     'nav',
     { 'aria-label': 'Pages' },
@@ -84,13 +66,13 @@ function navigation(present: string): HTMLElement {
       'ul',
       {},
       PAGES.map(([path, title]) =>
-        h('li', {}, h('a', { href: `#/${path}`, 'aria-current': path === present && 'page' }, title)),
+        h('li', {}, h('a', { href: `#/${path}`, 'aria-current': path === present ? 'page' : undefined }, title)),
       ),
     ),
   );
 }
 
-function signIn(): HTMLElement {
+function signIn(): ComponentChild {
   const submit = (event: Event): void => {
     event.preventDefault();
     feed.signIn(new FormData(event.target as HTMLFormElement).get('token') as string);
@@ -98,7 +80,7 @@ function signIn(): HTMLElement {
   };
   return h(
     'form',
-    { class: 'signin', onsubmit: submit },
+    { class: 'signin', onSubmit: submit },
     h('p', {}, 'This node requires a token. The browser keeps it until you close the tab.'),
     h(
       'label',

@@ -1,7 +1,7 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
-import type { Child } from '@hypersync/web/dom';
 import { ago, clock, figure } from '@hypersync/web/format';
 import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
+import type { ComponentChild } from 'preact';
 import type { Event as NodeEvent } from '../rest.ts';
 import { titleOf, type FeedState } from './feed.ts';
 import { figures } from './overview.ts';
@@ -15,7 +15,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
 };
 
 /** Page with the running mechanism, its status and the history of its leaders. */
-export function mechanism(known: FeedState, now: number): Child {
+export function mechanism(known: FeedState, now: number): ComponentChild {
   const { cluster, events } = known;
   if (cluster === null) return quiet('The node has not reported its mechanism yet.');
   const { mechanism: running, status, epoch, leader, applied } = cluster;
@@ -65,7 +65,7 @@ function leaderTermsOf(events: readonly NodeEvent[], now: number): readonly Lead
   });
 }
 
-function rowsOf(history: readonly LeaderTerm[]): readonly (readonly Child[])[] {
+function rowsOf(history: readonly LeaderTerm[]): readonly (readonly ComponentChild[])[] {
   return history
     .slice(-12)
     .toReversed()

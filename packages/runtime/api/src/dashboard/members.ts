@@ -1,12 +1,12 @@
 import { quiet, section, table } from '@hypersync/web/components';
-import { g, h, type Child } from '@hypersync/web/dom';
 import { bytes, duration, figure, plural } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { MemberHealth, Peer } from '../rest.ts';
 import type { Cluster, FeedState } from './feed.ts';
 import { releaseCell, upgradeSection } from './upgrade.ts';
 
 /** Page with the state of each member, and this node's connections to them. */
-export function members({ cluster }: FeedState): Child {
+export function members({ cluster }: FeedState): ComponentChild {
   if (cluster === null) return quiet('The node has not reported its members yet.');
   const heads = ['Peer', 'Suspicion', '>Round trip', '>Queued', '>Dropped'];
   const rows = cluster.members.flatMap(({ id, peer }) => (peer === null ? [] : [[id, ...peerCells(peer)]]));
@@ -19,14 +19,19 @@ export function members({ cluster }: FeedState): Child {
 }
 
 /** The state, address, release, version and lag of each member. */
-export function memberTable(cluster: Cluster): HTMLElement {
+export function memberTable(cluster: Cluster): ComponentChild {
   const { node, health } = cluster;
   const leader = leaderOf(cluster);
   const total = health.members.reduce((sum, { votingWeight }) => sum + votingWeight, 0);
   const rows = health.members.map((member) => {
     const { id, state, address, versions, lag, votingWeight } = member;
     return [
-      h('span', { class: state !== 'up' && 'bad' }, id, id === leader ? h('em', { class: 'tag' }, 'leader') : null),
+      h(
+        'span',
+        { class: state !== 'up' ? 'bad' : undefined },
+        id,
+        id === leader ? h('em', { class: 'tag' }, 'leader') : null,
+      ),
       stateCell(member),
       address === '' ? '–' : address,
       releaseCell(cluster, id),
@@ -45,7 +50,7 @@ export function leaderOf({ leader, mayStillFail, health }: Cluster): string | nu
   return mayStillFail >= 0 && health.members.some(({ id, state }) => id === leader && state === 'up') ? leader : null;
 }
 
-function stateCell({ state, problem }: MemberHealth): Child {
+function stateCell({ state, problem }: MemberHealth): ComponentChild {
   if (state === 'up') return 'up';
   return [h('strong', { class: 'bad' }, state), h('small', { class: 'why' }, problem)];
 }
@@ -56,7 +61,7 @@ function outlook(mayStillFail: number): string {
   return `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}, whichever members fail.`;
 }
 
-function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessages }: Peer): readonly Child[] {
+function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessages }: Peer): readonly ComponentChild[] {
   return [
     suspicion(phi),
     roundTripMicros === null || !connected ? '–' : duration(roundTripMicros / 1_000_000),
@@ -69,14 +74,14 @@ function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessag
 const SUSPECT_PHI = 8;
 
 /** Draws the suspicion bar. A peer that has never sent a heartbeat gets a full bar. */
-function suspicion(phi: number | null): Child {
+function suspicion(phi: number | null): ComponentChild {
   const share = Math.min(1, (phi ?? SUSPECT_PHI) / SUSPECT_PHI);
   const label = phi === null ? 'no heartbeat received' : `phi ${figure(phi)}`;
-  return g(
+  return h(
     'svg',
     { class: 'bar', viewBox: '0 0 80 6', width: 80, height: 6, role: 'img', 'aria-label': label },
-    g('title', {}, label),
-    g('rect', { class: 'base', width: 80, height: 6 }),
-    g('rect', { class: share === 1 ? 'full' : 'part', width: (80 * share).toFixed(1), height: 6 }),
+    h('title', {}, label),
+    h('rect', { class: 'base', width: 80, height: 6 }),
+    h('rect', { class: share === 1 ? 'full' : 'part', width: (80 * share).toFixed(1), height: 6 }),
   );
 }

@@ -1,6 +1,6 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { plural, quoted, sentence } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import { eventList } from './events.ts';
 import { titleOf, type Cluster, type FeedState } from './feed.ts';
 
@@ -11,7 +11,7 @@ const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
 ];
 
 /** Page with the progress of a migration, and the epochs since the node started. */
-export function migration(known: FeedState, now: number): Child {
+export function migration(known: FeedState, now: number): ComponentChild {
   const { cluster, migration: progress, events } = known;
   if (cluster === null) return quiet('The node has not reported its epoch yet.');
   const { epoch, mechanism, migration: phase, migrationTarget: target } = cluster;
@@ -32,7 +32,7 @@ export function migration(known: FeedState, now: number): Child {
           'li',
           {
             class: i < at ? 'past' : i === at ? 'present' : 'next',
-            'aria-current': id === phase && 'step',
+            'aria-current': id === phase ? 'step' : undefined,
           },
           h('b', {}, title),
           h('span', {}, text),
@@ -62,7 +62,7 @@ function describeProgress({ migration: phase, migrationTarget: target }: Cluster
   return `The cluster is migrating to ${titleOf(known, target.mechanism)}.`;
 }
 
-function readiness({ epoch, members }: NonNullable<Cluster['migrationTarget']>, title: string): HTMLElement {
+function readiness({ epoch, members }: NonNullable<Cluster['migrationTarget']>, title: string): ComponentChild {
   const rows = members.map(({ id, ready }) => [id, ready ? 'ready' : h('strong', { class: 'bad' }, 'not ready')]);
   return section('Readiness', table(`Members of epoch ${epoch}, with ${title}`, ['Member', 'State'], rows));
 }

@@ -1,6 +1,6 @@
 import { measure, quiet, section } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { ago, bytes, day, duration, figure, plural } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { MemberHealth } from '../rest.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { eventList } from './events.ts';
@@ -14,7 +14,7 @@ const MIN_WINDOW = 60;
 const RATE_SECONDS = 3;
 
 /** Page with the key figures, the latest events and the license expiry. */
-export function overview(known: FeedState, now: number): Child {
+export function overview(known: FeedState, now: number): ComponentChild {
   const { cluster, events } = known;
   return [
     cluster === null
@@ -30,7 +30,7 @@ export function overview(known: FeedState, now: number): Child {
 }
 
 /** Shows the decision rate, the latency, the members that are up and the fault tolerance. */
-export function figures({ cluster, seconds }: FeedState): HTMLElement {
+export function figures({ cluster, seconds }: FeedState): ComponentChild {
   const { health, mayStillFail, fault } = cluster!;
   const { members } = health;
   const leader = leaderOf(cluster!);
@@ -60,7 +60,7 @@ export function figures({ cluster, seconds }: FeedState): HTMLElement {
 }
 
 /** A node that is not running cannot tell the fault tolerance, which is then null. */
-function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth[]): HTMLElement {
+function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth[]): ComponentChild {
   if (mayStillFail === null) return measure('Fault tolerance', '–', quiet('unknown to this node'));
   if (mayStillFail < 0) return measure('Fault tolerance', '–', h('p', { class: 'bad' }, 'quorum lost'));
   const needed = up.length - mayStillFail;
@@ -72,7 +72,7 @@ function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth
 /** The share of the quota from which the page warns. */
 const NEARLY_FULL = 0.8;
 
-function usage({ state }: Cluster): Child {
+function usage({ state }: Cluster): ComponentChild {
   if (state == null) return null;
   const share = state.bytes / state.quotaBytes;
   const text = `${bytes(state.bytes)} of the quota of ${bytes(state.quotaBytes)} is used (${Math.floor(100 * share)}%).`;
@@ -94,7 +94,7 @@ function latest(seconds: FeedState['seconds'], which: 'median' | 'p99'): number 
   return seconds.findLast((second) => second[which] !== null)?.[which] ?? null;
 }
 
-function expiries({ installation }: FeedState, now: number): HTMLElement {
+function expiries({ installation }: FeedState, now: number): ComponentChild {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { license, title } = installation;
   if (license === null) return quiet(`The ${title} tier requires no license.`);

@@ -1,5 +1,5 @@
 /** @file Shows keys and values, which any writer controls. They only ever become text nodes. */
-import { h, type Child } from '@hypersync/web/dom';
+import { h, type ComponentChild } from 'preact';
 import type { Value } from '../rest.ts';
 
 /** Characters that are invisible or reorder the text around them. Tabs and line feeds are left to the caller. */
@@ -28,14 +28,14 @@ export function isPlainText(value: Value): value is string {
 }
 
 /** Shows a key on one line. In a key that is not UTF-8, bytes other than printable ASCII appear as `\xNN`. */
-export function keyText(key: Value): Child {
+export function keyText(key: Value): ComponentChild {
   if (key === '') return escape('(empty key)');
   if (typeof key === 'string') return escaped(key, HIDDEN_IN_KEY);
   return [...bytesOf(key)].map((byte) => (isPrintable(byte) ? String.fromCharCode(byte) : escape(`\\x${hex(byte)}`)));
 }
 
 /** Shows the start of a value: as text if it is UTF-8, and otherwise as a hex dump. */
-export function valueText(value: Value): Child {
+export function valueText(value: Value): ComponentChild {
   const bytes = bytesOf(value).subarray(0, SHOWN_BYTES);
   // In streaming mode, the decoder holds back a character that was cut.
   if (typeof value === 'string')
@@ -51,11 +51,11 @@ export function valueText(value: Value): Child {
   return lines.join('\n');
 }
 
-function escaped(text: string, hidden: RegExp): Child {
+function escaped(text: string, hidden: RegExp): ComponentChild {
   return text.split(hidden).map((part, i) => (i % 2 === 0 ? part : escape(`\\u{${hex(part.codePointAt(0)!)}}`)));
 }
 
 /** An escape has its own color, so that it differs from a backslash in the data. */
-const escape = (text: string): HTMLElement => h('span', { class: 'escape' }, text);
+const escape = (text: string): ComponentChild => h('span', { class: 'escape' }, text);
 const hex = (number: number): string => number.toString(16).padStart(2, '0');
 const isPrintable = (byte: number): boolean => byte >= 0x20 && byte < 0x7f;

@@ -1,10 +1,10 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { day, figure } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import { titleOf, type FeedState } from './feed.ts';
 
 /** Page with the installed tier, what the next tier adds, and the mechanisms of every tier. */
-export function tiers(known: FeedState): Child {
+export function tiers(known: FeedState): ComponentChild {
   const { tiers: all, mechanisms, installation } = known;
   if (all.length === 0 || installation === null) return quiet('The catalog has not loaded yet.');
   const own = all.findIndex(({ installed }) => installed);
@@ -36,8 +36,8 @@ export function tiers(known: FeedState): Child {
   ];
 }
 
-function matrix(all: FeedState['tiers'], mechanisms: FeedState['mechanisms']): HTMLElement {
-  const mark = (has: boolean): Child =>
+function matrix(all: FeedState['tiers'], mechanisms: FeedState['mechanisms']): ComponentChild {
+  const mark = (has: boolean): ComponentChild =>
     has ? h('span', { class: 'yes' }, h('span', { class: 'hidden' }, 'yes')) : h('span', { class: 'hidden' }, 'no');
   const rows = mechanisms.map(({ id, title, installed }) => [
     h('span', {}, title, installed === null ? null : h('em', { class: 'tag' }, installed)),

@@ -1,10 +1,10 @@
 import { command, facts, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { day, figure, plural } from '@hypersync/web/format';
+import { h, type ComponentChild } from 'preact';
 import type { FeedState } from './feed.ts';
 
 /** Page with every plugin that this node can run and the keys that signed it. */
-export function trust({ installation }: FeedState): Child {
+export function trust({ installation }: FeedState): ComponentChild {
   if (installation === null) return quiet('The installation details have not loaded yet.');
   const { plugins, generation, release, issued, runtime, audit } = installation;
   const keys = [...new Set(plugins.flatMap((plugin) => plugin.keys.concat(plugin.additionalEvidence?.mlDsaKey ?? [])))];
@@ -47,7 +47,7 @@ export function trust({ installation }: FeedState): Child {
 }
 
 /** Lists the algorithms and witnesses of each plugin. An installation without an evidence policy has none. */
-function evidenceSection(plugins: NonNullable<FeedState['installation']>['plugins']): Child {
+function evidenceSection(plugins: NonNullable<FeedState['installation']>['plugins']): ComponentChild {
   const rows = plugins.flatMap(({ mechanism, keys, additionalEvidence }) => {
     if (!additionalEvidence) return [];
     const { algorithm, hsm, mlDsaKey, timestamps, logEntries, identity } = additionalEvidence;
@@ -71,7 +71,7 @@ function evidenceSection(plugins: NonNullable<FeedState['installation']>['plugin
   );
 }
 
-const lines = (texts: readonly string[]): Child =>
+const lines = (texts: readonly string[]): ComponentChild =>
   texts.length === 0 ? 'not required' : texts.map((text) => h('div', {}, text));
 
 const short = (text: string): string => (text.length > 16 ? `${text.slice(0, 12)}…` : text);

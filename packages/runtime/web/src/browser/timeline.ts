@@ -1,4 +1,4 @@
-import { g, h, type Child } from './dom.ts';
+import { h, type ComponentChild } from 'preact';
 import { clock } from './format.ts';
 
 /** The size of the drawing, and the gap between two bands, in the units of its view box. */
@@ -18,28 +18,28 @@ export interface LeaderTerm {
 }
 
 /** Draws a timeline of leaders, with band widths proportional to their time in office. */
-export function leaderTimeline(history: readonly LeaderTerm[]): Child {
+export function leaderTimeline(history: readonly LeaderTerm[]): ComponentChild {
   const [first, last] = [history[0], history.at(-1)];
   if (first === undefined || last === undefined) return null;
   const whole = Math.max(1, last.to - first.from);
   const leaders = [...new Set(history.map(({ leader }) => leader))].sort();
-  const band = ({ leader, term, from, to }: LeaderTerm): Element => {
+  const band = ({ leader, term, from, to }: LeaderTerm): ComponentChild => {
     const [x, width] = [((from - first.from) / whole) * WIDTH, ((to - from) / whole) * WIDTH];
     const title = `Node "${leader}", term ${term}, from ${clock(from)} to ${clock(to)}`;
-    return g(
+    return h(
       'g',
       { class: `shade${leaders.indexOf(leader) % SHADES}` },
-      g(
+      h(
         'rect',
         { x: x.toFixed(1), y: 0, width: Math.max(GAP, width - GAP).toFixed(1), height: HEIGHT },
-        g('title', {}, title),
+        h('title', {}, title),
       ),
     );
   };
   return h(
     'figure',
     { class: 'timeline' },
-    g(
+    h(
       'svg',
       {
         viewBox: `0 0 ${WIDTH} ${HEIGHT}`,

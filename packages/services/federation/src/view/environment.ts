@@ -1,14 +1,14 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
-import { h, type Child } from '@hypersync/web/dom';
 import { ago, clock, day, figure, quoted } from '@hypersync/web/format';
 import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
+import { h, type ComponentChild } from 'preact';
 import type { EnvironmentStatus, FederationStatus, HistoryEntry, NodeStatus } from '../protocol/messages.ts';
 import { containerTable, deployTable } from './workload.ts';
 
 const MAX_NODE_ROWS = 100;
 
 /** Draws the leader, the nodes, the containers, the deploys and the leader history of one environment. */
-export function environmentPage(status: EnvironmentStatus, { now, ledger }: FederationStatus): Child {
+export function environmentPage(status: EnvironmentStatus, { now, ledger }: FederationStatus): ComponentChild {
   const { method, term, since, address, nodes, history, deploys = [] } = status;
   return [
     facts([
@@ -34,7 +34,7 @@ export function environmentPage(status: EnvironmentStatus, { now, ledger }: Fede
 }
 
 /** Lists the nodes in their rank order. If there are too many, the leaders and the stale nodes come first. */
-function nodeTable(nodes: readonly NodeStatus[]): HTMLElement {
+function nodeTable(nodes: readonly NodeStatus[]): ComponentChild {
   const urgency = ({ role, claimsLeadership, health }: NodeStatus): number =>
     role === 'leader' || claimsLeadership ? 2 : Number(health === 'stale');
   const isCut = nodes.length > MAX_NODE_ROWS;
@@ -46,7 +46,7 @@ function nodeTable(nodes: readonly NodeStatus[]): HTMLElement {
   return table(caption, heads, shown.map(nodeRow));
 }
 
-function nodeRow(node: NodeStatus): readonly Child[] {
+function nodeRow(node: NodeStatus): readonly ComponentChild[] {
   const { nodeId, role, claimsLeadership, preferred, health, engine = '–', silentMs, priority, epoch, address } = node;
   const tags = [
     role === 'leader' && 'leader',
@@ -64,11 +64,11 @@ function nodeRow(node: NodeStatus): readonly Child[] {
   ];
 }
 
-function historyRow(entry: HistoryEntry): readonly Child[] {
+function historyRow(entry: HistoryEntry): readonly ComponentChild[] {
   return [`${day(entry.at)}, ${clock(entry.at)}`, describe(entry), entry.reason.replaceAll('-', ' '), entry.term];
 }
 
-function describe({ kind, leader, previous, nodes }: HistoryEntry): Child {
+function describe({ kind, leader, previous, nodes }: HistoryEntry): ComponentChild {
   switch (kind) {
     case 'leader-elected':
       return `Node "${leader}" became the leader.`;

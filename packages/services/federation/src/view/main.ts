@@ -1,9 +1,9 @@
 import { quiet } from '@hypersync/web/components';
-import { h, morph } from '@hypersync/web/dom';
-import { clock } from '@hypersync/web/format';
+import { Layout } from '@hypersync/web/layout';
+import { h, render, type ComponentChild } from 'preact';
 import type { EnvironmentStatus, FederationStatus } from '../protocol/messages.ts';
 import { environmentPage } from './environment.ts';
-import { summarize, type Summary } from './summary.ts';
+import { summarize } from './summary.ts';
 
 const POLL_MS = 1000;
 const TIMEOUT_MS = 3000;
@@ -34,30 +34,23 @@ async function poll(): Promise<void> {
 function draw(): void {
   const environments = status?.environments ?? [];
   const shown = environments.find(({ environment }) => `#/${environment}` === location.hash) ?? environments[0];
-  const summary = summarize(shown, isCurrent);
-  document.title = `${summary.state === 'healthy' ? '' : '! '}${shown?.environment ?? 'Federation'} · HyperSync`;
-  document.documentElement.dataset['state'] = summary.state;
+  const frame = {
+    title: shown?.environment ?? 'Federation',
+    source: 'federation',
+    health: summarize(shown, isCurrent),
+    asOf: status?.now ?? null,
+    navigation: navigation(environments, shown),
+  };
   const content =
     status === null || shown === undefined ? quiet(isRefused ? REFUSED : NO_AGENTS) : environmentPage(shown, status);
-  const main = h('main', { id: 'content', tabindex: -1 }, h('h1', {}, shown?.environment ?? 'Federation'), content);
-  morph(root, h('div', { id: 'app' }, banner(summary), navigation(environments, shown), main));
-}
-
-function banner({ state, headline, reason }: Summary): HTMLElement {
-  return h(
-    'header',
-    { class: state },
-    h('p', { class: 'brand' }, h('b', {}, 'HyperSync'), h('span', {}, 'federation')),
-    h('div', { role: 'status' }, h('p', { class: 'headline' }, headline), h('p', { class: 'reason' }, reason)),
-    h('p', { class: 'asof' }, status === null ? 'no data yet' : `as of ${clock(status.now)}`),
-  );
+  render(h(Layout, frame, content), root);
 }
 
 /** Lists the environments, and marks those that need attention. */
-function navigation(environments: readonly EnvironmentStatus[], shown: EnvironmentStatus | undefined): HTMLElement {
-  const item = (one: EnvironmentStatus): HTMLElement => {
+function navigation(environments: readonly EnvironmentStatus[], shown: EnvironmentStatus | undefined): ComponentChild {
+  const item = (one: EnvironmentStatus): ComponentChild => {
     const mark = summarize(one, true).state === 'healthy' ? null : h('strong', { class: 'bad' }, ' !');
-    const attributes = { href: `#/${one.environment}`, 'aria-current': one === shown && 'page' };
+    const attributes = { href: `#/${one.environment}`, 'aria-current': one === shown ? 'page' : undefined };
     return h('li', {}, h('a', attributes, one.environment, mark));
   };
   return h('nav', { 'aria-label': 'Environments' }, h('ul', {}, environments.map(item)));
