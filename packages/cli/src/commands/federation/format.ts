@@ -12,6 +12,7 @@ type Environment = EnvironmentStatus | ClusterEnvironmentStatus;
 
 /** The text lists this many of the latest deploys. The JSON output has more. */
 const DEPLOYS_SHOWN = 5;
+const NAMES_SHOWN = 10;
 
 /** Describes the role of a federation agent in one sentence. */
 export function agentSummary({ nodeId, environment, method, mode, url, role, leader }: AgentStatus): string {
@@ -60,6 +61,11 @@ function environmentText(status: Environment): string {
   const tables = [nodeRows(status), containerRows(status), deployRows(status)].filter((rows) => rows.length > 1);
   const lines = [`Environment "${environment}" (${method}) ${state}.`];
   if (splitBrain !== null) lines.push(`Split brain since ${splitBrain.since}: ${quotedList(splitBrain.nodes)}.`);
+  const unheard = status.nodes.filter(({ health }) => health === 'unheard').map(({ nodeId }) => nodeId);
+  if (unheard.length > 0)
+    lines.push(
+      `Not heard since the forge started: ${quotedList(unheard.slice(0, NAMES_SHOWN))}${unheard.length > NAMES_SHOWN ? ' and others' : ''}.`,
+    );
   if (tables.length > 0) lines.push(tables.map((rows) => table(rows)).join('\n\n'));
   return lines.join('\n');
 }

@@ -51,7 +51,7 @@ async function switchOverAtForge(
   for (;;) {
     const [status] = (await forge.status(environment)).environments;
     const target = status?.nodes.find((node) => node.nodeId === nodeId);
-    if (target?.health !== 'active')
+    if (target === undefined || target.health === 'stale')
       throw new HyperSyncError(codes.switchoverRefused, `Agent "${nodeId}" stopped before it could take over.`);
     if (status?.leader === nodeId && target.claimsLeadership)
       return { previous, leader: nodeId, fencingToken: status.term };

@@ -113,7 +113,11 @@ const entries = list(
 const nodeStatus = object<m.NodeStatus>(
   {
     ...peer,
-    health: { type: 'string', enum: ['active', 'stale'] },
+    health: about(
+      { type: 'string', enum: ['active', 'unheard', 'stale'] },
+      '`unheard` means not since the forge started.',
+    ),
+    isResponsive: about(flag, 'False once the node has missed three contacts, which is long before it is stale.'),
     role: { type: 'string', enum: ['leader', 'witness'] },
     claimsLeadership: flag,
     lastSeen: time,
@@ -121,7 +125,7 @@ const nodeStatus = object<m.NodeStatus>(
     containers: list(container),
     omittedContainers: about(count, 'The containers that were left out to bound the size of the answer.'),
   },
-  ['engine', 'containers', 'omittedContainers'],
+  ['isResponsive', 'engine', 'containers', 'omittedContainers'],
 );
 const environmentStatus = object<m.EnvironmentStatus>(
   {
@@ -129,12 +133,13 @@ const environmentStatus = object<m.EnvironmentStatus>(
     method,
     ...summary,
     ...counts,
+    unheardPeers: about(count, 'The nodes that the forge knew before its restart, and has not heard from since.'),
     nodes: list(nodeStatus),
     splitBrain: nullable(object<m.SplitBrain>({ since: time, nodes: list(name) })),
     history: entries,
     deploys: about(list(deploy), 'The latest deploys, newest first.'),
   },
-  ['deploys'],
+  ['unheardPeers', 'deploys'],
 );
 
 /** The schema of an error answer. */

@@ -1,18 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type { AgentIdentity, ElectionMethod, Heartbeat, HistoryEntry } from '../protocol/messages.ts';
 import { Arbiter } from './arbiter.ts';
 import { Leadership, type Reason } from './leadership.ts';
 import { LeaseFollower } from './lease-follower.ts';
-import { idOf, isResponsive, MISSED_CONTACTS, Roster, staleAt, type Member } from './roster.ts';
+import { idOf, isResponsive, MISSED_CONTACTS, Roster, type Member, type RosterDeps } from './roster.ts';
 import type { EnvironmentRecord, HistoryEvent } from './store.ts';
 
 /** The clocks, the log and the storage that an environment uses. */
-export interface EnvironmentDeps {
-  readonly clock: Clock;
-  /** Measures silence, so that a step of the wall clock makes no node stale. */
-  readonly monotonic: Clock;
+export interface EnvironmentDeps extends RosterDeps {
   readonly log: Log;
   readonly append: (event: HistoryEvent, record: EnvironmentRecord) => void;
   /** Stores a change that is not an event of the history. */
@@ -27,22 +24,20 @@ export interface EnvironmentDeps {
  */
 export class Environment {
   readonly name: string;
-  readonly roster = new Roster();
+  readonly roster: Roster;
   readonly leadership: Leadership;
   readonly #deps: EnvironmentDeps;
   readonly #arbiter: Arbiter;
   readonly #leaseFollower: LeaseFollower;
   #method: ElectionMethod;
 
-  /** Restored nodes count as heard just now, so that a restart of the forge causes no failover. */
   constructor(record: EnvironmentRecord, deps: EnvironmentDeps) {
     const { clock, monotonic } = deps;
-    const { roster } = this;
+    const roster = restoreRoster(record, deps);
+    this.roster = roster;
     this.name = record.environment;
     this.#deps = deps;
     this.#method = record.method;
-    for (const heartbeat of record.nodes) roster.record(heartbeat, monotonic.now()).isRestored = true;
-    roster.chosen = roster.get(record.chosen);
     this.leadership = new Leadership(record, roster, clock, (event) => deps.append(event, this.#toRecord()));
     this.#leaseFollower = new LeaseFollower(this.leadership, monotonic);
     this.#arbiter = new Arbiter(record, {
@@ -57,7 +52,9 @@ export class Environment {
 
   static create({ environment, method }: Heartbeat, deps: EnvironmentDeps): Environment {
     const empty = { leader: null, term: 0, highestTerm: 0, since: null, splitBrain: null, nodes: [] };
-    return new Environment({ environment, method, ...empty }, deps);
+    const record = { environment, method, ...empty };
+    deps.save(record);
+    return new Environment(record, deps);
   }
 
   get method(): ElectionMethod {
@@ -137,7 +134,8 @@ export class Environment {
     const member = this.roster.get(nodeId);
     const now = this.#deps.monotonic.now();
     if (member === null) throw refusal('the forge does not know it');
-    if (member.isStale) throw refusal('it is stale');
+    if (member.health === 'stale') throw refusal('it is stale');
+    if (member.health === 'unheard') throw refusal('the forge has not heard from it since the forge started');
     if (!isResponsive(member, now)) throw refusal('it has stopped polling the forge');
     if (this.roster.lacksEngine(member, now)) throw refusal('its engine is unavailable, and another agent has one');
     this.#arbiter.switchTo(member);
@@ -163,7 +161,7 @@ export class Environment {
     const isSilent = now >= silentAt;
     // A silent leader may only be cut off, and then acts until it is almost stale.
     const mayLead = this.#method === 'highest-epoch' && this.holdsTerm(idOf(known), this.leadership.term);
-    const retryAfterMs = Math.ceil(Math.min(isSilent && mayLead ? Infinity : silentAt, staleAt(known)) - now);
+    const retryAfterMs = Math.ceil(Math.min(isSilent && mayLead ? Infinity : silentAt, known.staleAt) - now);
     if (retryAfterMs <= 0) return;
     const message = `Another process already runs as node "${heartbeat.nodeId}" in environment "${this.name}".`;
     throw new HyperSyncError(codes.duplicateNodeId, message, { details: { retryAfterMs, isSilent } });
@@ -185,6 +183,7 @@ export class Environment {
     for (const member of earlier) this.roster.remove(member);
     this.#onGone(earlier, this.leadership.leader === replaced ? 'leader-restarted' : 'leader-stale');
     this.#method = method;
+    this.#deps.save(this.#toRecord());
   }
 
   /** Ends the claims and leaderships of nodes that are no longer active. */
@@ -215,4 +214,24 @@ export class Environment {
       ...(stepDown && { stepDown: { nodeId: idOf(stepDown.member), reason: stepDown.reason } }),
     };
   }
+}
+
+/**
+ * Restores the nodes of an environment. Those that the record names keep their place in the election, so that a restart
+ * of the forge causes no failover. The others stand again once they are heard.
+ */
+function restoreRoster(record: EnvironmentRecord, deps: EnvironmentDeps): Roster {
+  const roster = new Roster(deps);
+  const stored = new Map(deps.agents.list(record.environment).map((agent) => [agent.heartbeat.nodeId, agent]));
+  for (const heartbeat of record.nodes) {
+    const agent = stored.get(heartbeat.nodeId);
+    stored.delete(heartbeat.nodeId);
+    // A database of release 0.5.0 or earlier has no times of contact. It shows only that the node was active at an event.
+    const activeAt = record.since ?? deps.history(record.environment).find(() => true)?.at;
+    const known = agent ?? { heartbeatAt: activeAt ? Date.parse(activeAt) : deps.clock.now(), staleSince: null };
+    roster.restore({ ...known, heartbeat }, true);
+  }
+  for (const agent of stored.values()) roster.restore(agent, false);
+  roster.chosen = roster.get(record.chosen);
+  return roster;
 }

@@ -104,6 +104,7 @@ async function assemble(store: ForgeStore, options: ForgeOptions): Promise<Serve
     clock,
     monotonic: options.clock ?? performance,
     log,
+    agents: store.agents,
     history: (environment) => store.walkHistory(environment),
     save: (record) => store.save(record),
     append: (event, record) => {

@@ -1,6 +1,5 @@
 import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { Environment } from './environment.ts';
-import { countPeers } from './status.ts';
 import type { HistoryEvent } from './store.ts';
 
 const PREFIX = 'hypersync_federation_';
@@ -8,8 +7,9 @@ const PREFIX = 'hypersync_federation_';
 const GAUGES: readonly (readonly [name: string, help: string, read: (environment: Environment) => number])[] = [
   ['has_leader', 'Whether the environment has a leader.', ({ leadership }) => Number(leadership.leader !== null)],
   ['term', 'The term of the current or last leader.', ({ leadership }) => leadership.term],
-  ['active_peers', 'Nodes with a recent heartbeat.', (environment) => countPeers(environment).activePeers],
-  ['stale_peers', 'Nodes that fell silent without leaving.', (environment) => countPeers(environment).stalePeers],
+  ['active_peers', 'Nodes with a recent heartbeat.', ({ roster }) => roster.counts.active],
+  ['unheard_peers', 'Nodes not heard since the forge started.', ({ roster }) => roster.counts.unheard],
+  ['stale_peers', 'Nodes that fell silent without leaving.', ({ roster }) => roster.counts.stale],
   ['split_brain', 'Whether several nodes claim to lead.', ({ leadership }) => Number(leadership.splitBrain !== null)],
   ['unavailable_engines', 'Active nodes whose container engine is unavailable.', countUnavailableEngines],
 ];

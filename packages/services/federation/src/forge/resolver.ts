@@ -18,7 +18,7 @@ import { ByteBudget } from './byte-budget.ts';
 import type { DeploymentTables } from './deployment-tables.ts';
 import { Environment, type EnvironmentDeps } from './environment.ts';
 import type { LeaseIssuer } from './lease-issuer.ts';
-import { staleAt, type Member } from './roster.ts';
+import type { Member } from './roster.ts';
 import { countPeers, describeNodes, describePeer, summarize } from './status.ts';
 import type { ForgeStore } from './store.ts';
 
@@ -74,10 +74,11 @@ export class Resolver {
   }
 
   recordWorkload({ containers, deploys, ...identity }: WorkloadReport): Acknowledgement {
-    const member = this.#get(identity.environment)?.find(identity);
-    if (!member) return { accepted: false };
+    const environment = this.#get(identity.environment);
+    const member = environment?.find(identity);
+    if (!environment || !member) return { accepted: false };
     const kept = new ByteBudget(LIMITS.forgeAgentContainerBytes).take(containers);
-    member.containers = { kept, total: containers.length };
+    environment.roster.recordContainers(member, { kept, total: containers.length });
     // A deploy that a wrong clock has dated in the future would otherwise stay the newest.
     const now = this.#deps.clock.now();
     const dated = deploys.map((deploy) =>
@@ -110,8 +111,7 @@ export class Resolver {
     }
     const name = asker.environment ?? this.#environments.keys().next().value;
     const environment = name === undefined ? undefined : this.#get(name);
-    const member = environment?.find(asker);
-    const isCurrent = member && !member.isStale && !member.isRestored;
+    const isCurrent = environment?.find(asker)?.health === 'active';
     const request = asker.instanceId === undefined || isCurrent ? {} : { needsHeartbeat: true };
     if (environment === undefined) return { environment: name ?? null, ...UNKNOWN, ...request };
     environment.touch(asker);
@@ -127,6 +127,7 @@ export class Resolver {
       .map((environment) => ({
         ...summarize(environment),
         ...countPeers(environment),
+        unheardPeers: environment.roster.counts.unheard,
         nodes: describeNodes(environment, new ByteBudget(shareBytes), this.#deps),
         splitBrain: environment.leadership.splitBrain,
         history: this.#deps.history(environment.name).take(RECENT_ENTRIES).toArray(),
@@ -176,7 +177,7 @@ export class Resolver {
   /** Issues a lease that lasts until its holder would become stale. */
   async #issueLease(leader: Member, term: number): Promise<Lease> {
     const { heartbeat } = leader;
-    const expiresInMs = Math.floor(staleAt(leader) - this.#deps.monotonic.now());
+    const expiresInMs = Math.floor(leader.staleAt - this.#deps.monotonic.now());
     let issued = this.#tokens.get(heartbeat);
     if (issued?.term !== term) {
       issued = { term, token: this.#issuer.issue(heartbeat, term, this.#deps.clock.now() + expiresInMs) };

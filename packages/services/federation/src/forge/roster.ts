@@ -1,6 +1,7 @@
-import type { Heartbeat } from '../protocol/messages.ts';
+import type { Clock } from '@hypersync/base';
+import type { Heartbeat, NodeHealth } from '../protocol/messages.ts';
 import { compareCandidates } from '../protocol/ranking.ts';
-import type { ContainerSummary } from '../protocol/workload.ts';
+import type { AgentRecord, AgentTables, Containers } from './agent-tables.ts';
 
 /** How long a stale node stays listed. */
 const FORGET_AFTER_MS = 3_600_000;
@@ -18,19 +19,22 @@ export interface Member {
   heartbeatAt: number;
   /** The time of its last signed request of any kind. */
   contactAt: number;
-  isStale: boolean;
-  /** Whether the heartbeat was read from the database, and the node has sent none since. */
-  isRestored: boolean;
+  /** The time after which it is stale unless it sends another heartbeat. */
+  staleAt: number;
+  health: NodeHealth;
   /** The process that had this node ID before. */
   replacedInstanceId?: string;
-  /** The containers that it has reported, as far as they are kept, and their full number. */
-  containers?: { readonly kept: readonly ContainerSummary[]; readonly total: number };
+  containers?: Containers | undefined;
   /** The time of its last report of offline leadership. */
   offlineReportedAt: number;
 }
 
-/** Returns the time after which a node is stale unless it sends another heartbeat. */
-export const staleAt = (member: Member): number => member.heartbeatAt + member.heartbeat.staleAfterMs;
+export interface RosterDeps {
+  readonly clock: Clock;
+  /** Measures silence, so that a step of the wall clock makes no node stale. */
+  readonly monotonic: Clock;
+  readonly agents: AgentTables;
+}
 
 export const idOf = (member: Member): string => member.heartbeat.nodeId;
 
@@ -47,8 +51,8 @@ function compare(a: Heartbeat, b: Heartbeat): number {
 }
 
 /**
- * The nodes of one environment. A routine heartbeat takes constant time: the ranking is kept sorted, and the nodes are
- * scanned only when the earliest possible expiry has come.
+ * The nodes of one environment. Every change is stored. A routine heartbeat takes constant time: the ranking is kept
+ * sorted, and the nodes are scanned only when the earliest possible expiry has come.
  */
 export class Roster {
   /** The node that a switchover chose. It ranks first until it is removed or stale. */
@@ -58,12 +62,23 @@ export class Roster {
   readonly #members = new Map<string, Member>();
   #active: Member[] = [];
   #nextExpiry = Infinity;
+  readonly #counts: Record<NodeHealth, number> = { active: 0, unheard: 0, stale: 0 };
+  readonly #deps: RosterDeps;
+
+  constructor(deps: RosterDeps) {
+    this.#deps = deps;
+  }
+
+  /** The number of nodes in each state of health. */
+  get counts(): Readonly<Record<NodeHealth, number>> {
+    return this.#counts;
+  }
 
   get size(): number {
     return this.#members.size;
   }
 
-  /** The active nodes, in their order without regard to engines and switchovers. */
+  /** The nodes that stand for election, in their order without regard to engines and switchovers. */
   get active(): readonly Member[] {
     return this.#active;
   }
@@ -88,26 +103,55 @@ export class Roster {
     return this.#rank(sorted, now).toArray();
   }
 
+  /**
+   * Takes in a node that the forge knew before its restart. Unless it was stale, it gets a full stale threshold,
+   * because it could not reach the forge meanwhile.
+   *
+   * @param stands Whether the node stands for election before it is heard, as the leader must.
+   */
+  restore({ heartbeat, heartbeatAt: seenAt, staleSince, containers }: AgentRecord, stands: boolean): void {
+    const { clock, monotonic } = this.#deps;
+    const now = monotonic.now();
+    const past = (wallTime: number): number => now - Math.max(0, clock.now() - wallTime);
+    const isStale = staleSince !== null && !stands;
+    const member: Member = {
+      heartbeat,
+      heartbeatAt: past(seenAt),
+      contactAt: stands ? now : past(seenAt),
+      staleAt: isStale ? past(staleSince) : now + heartbeat.staleAfterMs,
+      health: isStale ? 'stale' : 'unheard',
+      containers,
+      offlineReportedAt: -Infinity,
+    };
+    this.#add(member);
+    if (stands) this.#stand(member, false);
+  }
+
   /** Records a heartbeat. Another process with the same node ID must have been removed first. */
   record(heartbeat: Heartbeat, now: number): Member {
     const known = this.#members.get(heartbeat.nodeId);
-    const keepsRank = known !== undefined && !known.isStale && compare(known.heartbeat, heartbeat) === 0;
-    const fresh = { heartbeat, heartbeatAt: now, contactAt: now, isStale: false, isRestored: false };
-    const member = Object.assign(known ?? { offlineReportedAt: -Infinity }, fresh);
-    if (!keepsRank) {
-      if (known !== undefined) this.#active = this.#active.filter((other) => other !== known);
-      this.#members.set(heartbeat.nodeId, member);
-      const index = this.#active.findLastIndex((other) => compare(other.heartbeat, heartbeat) < 0) + 1;
-      this.#active.splice(index, 0, member);
-    }
-    if (heartbeat.engine === 'available') this.#withEngine.add(member);
-    else this.#withEngine.delete(member);
-    this.#nextExpiry = Math.min(this.#nextExpiry, staleAt(member));
+    const keepsRank = known?.health === 'active' && compare(known.heartbeat, heartbeat) === 0;
+    if (known !== undefined) this.#counts[known.health]--;
+    // The stored containers may come from a backup, so the agent is asked for them again.
+    if (known?.health === 'unheard') known.containers = undefined;
+    const times = { heartbeatAt: now, contactAt: now, staleAt: now + heartbeat.staleAfterMs };
+    const member = Object.assign(known ?? { offlineReportedAt: -Infinity }, times, {
+      heartbeat,
+      health: 'active' as const,
+    });
+    this.#add(member);
+    this.#stand(member, keepsRank);
+    this.#store(member);
     return member;
   }
 
+  recordContainers(member: Member, containers: Containers): void {
+    member.containers = containers;
+    this.#deps.agents.putContainers(member.heartbeat, containers);
+  }
+
   remove(member: Member): void {
-    this.#members.delete(member.heartbeat.nodeId);
+    this.#forget(member);
     this.#active = this.#active.filter((other) => other !== member);
     this.#onInactive(member);
   }
@@ -115,19 +159,52 @@ export class Roster {
   /** Marks the silent nodes as stale and returns them. */
   expire(now: number): Member[] {
     if (now <= this.#nextExpiry) return [];
-    const expired = this.#active.filter((member) => now > staleAt(member));
+    const expired = [...this.#members.values()].filter(({ health, staleAt }) => health !== 'stale' && now > staleAt);
     for (const member of expired) {
-      member.isStale = true;
+      this.#counts[member.health]--;
+      this.#counts.stale++;
+      member.health = 'stale';
       this.#onInactive(member);
+      this.#store(member);
     }
-    this.#active = this.#active.filter((member) => !member.isStale);
+    this.#active = this.#active.filter(({ health }) => health !== 'stale');
     this.#nextExpiry = Infinity;
-    for (const [nodeId, member] of this.#members) {
-      const expiry = staleAt(member) + (member.isStale ? FORGET_AFTER_MS : 0);
-      if (now > expiry) this.#members.delete(nodeId);
+    for (const member of this.#members.values()) {
+      const expiry = member.staleAt + (member.health === 'stale' ? FORGET_AFTER_MS : 0);
+      if (now > expiry) this.#forget(member);
       else this.#nextExpiry = Math.min(this.#nextExpiry, expiry);
     }
     return expired;
+  }
+
+  #add(member: Member): void {
+    this.#members.set(idOf(member), member);
+    this.#counts[member.health]++;
+    this.#nextExpiry = Math.min(this.#nextExpiry, member.staleAt);
+  }
+
+  #stand(member: Member, keepsRank: boolean): void {
+    const { heartbeat } = member;
+    if (!keepsRank) {
+      const others = this.#active.filter((other) => other !== member);
+      const index = others.findLastIndex((other) => compare(other.heartbeat, heartbeat) < 0) + 1;
+      this.#active = others.toSpliced(index, 0, member);
+    }
+    if (heartbeat.engine === 'available') this.#withEngine.add(member);
+    else this.#withEngine.delete(member);
+  }
+
+  #store({ heartbeat, heartbeatAt, health, staleAt }: Member): void {
+    const { clock, monotonic, agents } = this.#deps;
+    const offset = clock.now() - monotonic.now();
+    const staleSince = health === 'stale' ? staleAt + offset : null;
+    agents.put({ heartbeat, heartbeatAt: heartbeatAt + offset, staleSince });
+  }
+
+  #forget(member: Member): void {
+    this.#members.delete(idOf(member));
+    this.#counts[member.health]--;
+    this.#deps.agents.delete(member.heartbeat);
   }
 
   #onInactive(member: Member): void {

@@ -2,7 +2,7 @@
 import type { EnvironmentStatus, HeartbeatAnswer, NodeStatus, Peer } from '../protocol/messages.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { Environment, EnvironmentDeps } from './environment.ts';
-import type { Member } from './roster.ts';
+import { isResponsive, type Member } from './roster.ts';
 
 type Summary = Pick<EnvironmentStatus, 'environment' | 'method' | 'leader' | 'address' | 'term' | 'since'>;
 type Containers = Pick<NodeStatus, 'containers' | 'omittedContainers'>;
@@ -15,7 +15,7 @@ export function summarize({ name, method, leadership }: Environment): Summary {
 }
 
 export function countPeers({ roster }: Environment): Pick<HeartbeatAnswer, 'activePeers' | 'stalePeers'> {
-  return { activePeers: roster.active.length, stalePeers: roster.size - roster.active.length };
+  return { activePeers: roster.counts.active, stalePeers: roster.counts.stale };
 }
 
 /** Describes a node to other agents. `now` is a monotonic time. */
@@ -37,9 +37,10 @@ export function describeNodes(
     const { engine } = member.heartbeat;
     return {
       ...peer,
-      health: member.isStale ? 'stale' : 'active',
+      health: member.health,
+      isResponsive: member.health === 'active' && isResponsive(member, now),
       role: member === leader ? 'leader' : 'witness',
-      claimsLeadership: claimants.has(member),
+      claimsLeadership: member.health === 'active' && claimants.has(member),
       lastSeen: new Date(clock.now() - peer.silentMs).toISOString(),
       ...(engine && { engine }),
       ...(member === leader ? leaderContainers : takeContainers(member, budget)),

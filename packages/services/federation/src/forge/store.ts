@@ -1,12 +1,10 @@
 import { LIMITS, type HyperSyncError } from '@hypersync/base';
 import type { ElectionMethod, Heartbeat, HistoryEntry, HistoryQuery, SplitBrain } from '../protocol/messages.ts';
+import { AGENT_SCHEMA, AgentTables } from './agent-tables.ts';
 import { Database } from './database.ts';
 import { DEPLOYMENT_SCHEMA, DeploymentTables } from './deployment-tables.ts';
 
-/**
- * The part of an environment's state that survives a restart of the forge. Nodes that it omits return with their next
- * heartbeat.
- */
+/** The state of an environment's election, as the forge stores it. */
 export interface EnvironmentRecord {
   readonly environment: string;
   readonly method: ElectionMethod;
@@ -50,6 +48,7 @@ const SCHEMA = `
  * may be sent before `durable()` has resolved.
  */
 export class ForgeStore {
+  readonly agents: AgentTables;
   readonly deployments: DeploymentTables;
   readonly #database: Database;
   readonly #options: StoreOptions;
@@ -58,7 +57,8 @@ export class ForgeStore {
   #pending: number;
 
   constructor(options: StoreOptions) {
-    this.#database = new Database(options.directory, SCHEMA + DEPLOYMENT_SCHEMA, options.onFailure);
+    this.#database = new Database(options.directory, SCHEMA + AGENT_SCHEMA + DEPLOYMENT_SCHEMA, options.onFailure);
+    this.agents = new AgentTables(this.#database);
     this.deployments = new DeploymentTables(this.#database);
     this.#options = options;
     this.#sequence = this.#number('SELECT coalesce(max(sequence), 0) AS n FROM history');

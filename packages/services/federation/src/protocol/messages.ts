@@ -177,13 +177,16 @@ export interface Acknowledgement {
   readonly accepted: boolean;
 }
 
-export type NodeHealth = 'active' | 'stale';
+/** A node is `unheard` from a restart of the forge until its next heartbeat, or until it is stale. */
+export type NodeHealth = 'active' | 'unheard' | 'stale';
 
 /** A node in the forge's status. */
 export interface NodeStatus extends Peer {
   readonly health: NodeHealth;
+  /** False once the node has missed three contacts, which is long before it is stale. */
+  readonly isResponsive?: boolean;
   readonly role: 'leader' | 'witness';
-  /** Whether the node's last heartbeat said that it leads, unless the node is stale or known to have lost the lease. */
+  /** Whether the node's last heartbeat said that it leads, unless the node is not active or known to have lost the lease. */
   readonly claimsLeadership: boolean;
   readonly lastSeen: string;
   /** Absent if the agent does not report it. */
@@ -243,6 +246,8 @@ export interface EnvironmentStatus {
   readonly since: string | null;
   readonly activePeers: number;
   readonly stalePeers: number;
+  /** The nodes that the forge knew before its restart, and has not heard from since. */
+  readonly unheardPeers?: number;
   /** Best-ranked first. */
   readonly nodes: readonly NodeStatus[];
   readonly splitBrain: SplitBrain | null;
