@@ -22,7 +22,7 @@ import { trust } from './trust.ts';
 const PAGES: readonly (readonly [path: string, title: string, draw: (now: number) => ComponentChild])[] = [
   ['', 'Overview', (now) => overview(feed.known, now)],
   ['members', 'Members', () => members(feed.known)],
-  ['mechanism', 'Mechanism', (now) => mechanism(feed.known, now)],
+  ['mechanism', 'Mechanism', () => mechanism(feed.known)],
   ['migration', 'Migration', (now) => migration(feed.known, now)],
   ['governance', 'Governance', () => governance(feed.known)],
   ['keys', 'Keys', () => keys(browser, editor)],

@@ -1,10 +1,12 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
 import { ago, clock, figure } from '@hypersync/web/format';
-import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
+import type { LeaderTerm } from '@hypersync/web/health';
+import { leaderTimeline } from '@hypersync/web/timeline';
 import type { ComponentChild } from 'preact';
-import type { Event as NodeEvent } from '../rest.ts';
 import { titleOf, type FeedState } from './feed.ts';
+import { viewIn } from './health.ts';
 import { figures } from './overview.ts';
+import { leaderTermsOf } from './status/leader-terms.ts';
 
 const GUARANTEES: Readonly<Record<string, string>> = {
   'total-order': 'total order',
@@ -15,12 +17,13 @@ const GUARANTEES: Readonly<Record<string, string>> = {
 };
 
 /** Page with the running mechanism, its status and the history of its leaders. */
-export function mechanism(known: FeedState, now: number): ComponentChild {
+export function mechanism(known: FeedState): ComponentChild {
   const { cluster, events } = known;
   if (cluster === null) return quiet('The node has not reported its mechanism yet.');
-  const { mechanism: running, status, epoch, leader, applied } = cluster;
-
-  const history = leaderTermsOf(events, now);
+  const { mechanism: running, status, epoch, applied } = cluster;
+  const { leader } = viewIn(known, cluster);
+  const now = Date.parse(cluster.at);
+  const history = leaderTermsOf(events, leader, now);
   return [
     figures(known),
     facts([
@@ -38,9 +41,9 @@ export function mechanism(known: FeedState, now: number): ComponentChild {
         ? quiet(
             status?.detail['rotatesLeader'] === true
               ? 'The members take turns as leader.'
-              : 'The node has seen no leader since it started.',
+              : "The node's latest events show no change of leader.",
           )
-        : leaderTimeline(history),
+        : leaderTimeline(history, now),
       history.length < 2
         ? null
         : table('Leader history, newest first', ['Leader', '>Term', '>Since', '>Duration'], rowsOf(history)),
@@ -49,20 +52,6 @@ export function mechanism(known: FeedState, now: number): ComponentChild {
       ? null
       : section('Mechanism status', facts(Object.entries(status.detail).map(([name, value]) => [name, String(value)]))),
   ];
-}
-
-/** Builds the leader history. Each leader change ends the previous entry. */
-function leaderTermsOf(events: readonly NodeEvent[], now: number): readonly LeaderTerm[] {
-  const changes = events.filter(({ id }) => id === 'leader.changed');
-  return changes.map(({ at, facts: { leader, term } }, i) => {
-    const next = changes[i + 1];
-    return {
-      leader: String(leader),
-      term: Number(term),
-      from: Date.parse(at),
-      to: next === undefined ? now : Date.parse(next.at),
-    };
-  });
 }
 
 function rowsOf(history: readonly LeaderTerm[]): readonly (readonly ComponentChild[])[] {

@@ -3,27 +3,30 @@ import { bytes, duration, figure, plural } from '@hypersync/web/format';
 import { h, type ComponentChild } from 'preact';
 import type { MemberHealth, Peer } from '../rest.ts';
 import type { Cluster, FeedState } from './feed.ts';
+import { viewIn } from './health.ts';
+import type { ClusterView } from './status/cluster-view.ts';
 import { releaseCell, upgradeSection } from './upgrade.ts';
 
 /** Page with the state of each member, and this node's connections to them. */
-export function members({ cluster }: FeedState): ComponentChild {
+export function members(known: FeedState): ComponentChild {
+  const { cluster } = known;
   if (cluster === null) return quiet('The node has not reported its members yet.');
+  const view = viewIn(known, cluster);
   const heads = ['Peer', 'Suspicion', '>Round trip', '>Queued', '>Dropped'];
   const rows = cluster.members.flatMap(({ id, peer }) => (peer === null ? [] : [[id, ...peerCells(peer)]]));
   return [
-    memberTable(cluster),
-    cluster.fault === null ? quiet(outlook(cluster.mayStillFail)) : null,
+    memberTable(cluster, view),
+    view.tolerance === null ? null : quiet(outlook(view.tolerance)),
     upgradeSection(cluster),
     rows.length === 0 ? null : section('Connections', table(`Connections from node "${cluster.node}"`, heads, rows)),
   ];
 }
 
 /** The state, address, release, version and lag of each member. */
-export function memberTable(cluster: Cluster): ComponentChild {
-  const { node, health } = cluster;
-  const leader = leaderOf(cluster);
-  const total = health.members.reduce((sum, { votingWeight }) => sum + votingWeight, 0);
-  const rows = health.members.map((member) => {
+export function memberTable(cluster: Cluster, { leader, members: all }: ClusterView): ComponentChild {
+  const { node } = cluster;
+  const total = all.reduce((sum, { votingWeight }) => sum + votingWeight, 0);
+  const rows = all.map((member) => {
     const { id, state, address, versions, lag, votingWeight } = member;
     return [
       h(
@@ -45,18 +48,13 @@ export function memberTable(cluster: Cluster): ComponentChild {
   return table(`Members as seen by node "${node}". Lag is counted in decisions.`, heads, rows);
 }
 
-/** Returns the last known leader, unless it is down or there is no quorum to lead. */
-export function leaderOf({ leader, mayStillFail, health }: Cluster): string | null {
-  return mayStillFail >= 0 && health.members.some(({ id, state }) => id === leader && state === 'up') ? leader : null;
-}
-
 function stateCell({ state, problem }: MemberHealth): ComponentChild {
   if (state === 'up') return 'up';
   return [h('strong', { class: 'bad' }, state), h('small', { class: 'why' }, problem)];
 }
 
 function outlook(mayStillFail: number): string {
-  if (mayStillFail < 0) return 'The cluster has lost its quorum. It makes no decisions until enough members return.';
+  if (mayStillFail < 0) return 'This node reaches no quorum. Either too many members are down, or it is cut off.';
   if (mayStillFail === 0) return 'The cluster cannot tolerate another failure: it would lose its quorum.';
   return `The cluster tolerates ${plural(mayStillFail, 'more failure', 'more failures')}, whichever members fail.`;
 }

@@ -1,10 +1,12 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
-import { plural, quoted, sentence } from '@hypersync/web/format';
+import { clock, quoted } from '@hypersync/web/format';
 import { h, type ComponentChild } from 'preact';
 import { eventList } from './events.ts';
-import { titleOf, type Cluster, type FeedState } from './feed.ts';
+import { titleOf, type FeedState } from './feed.ts';
+import { viewIn } from './health.ts';
+import type { MigrationView } from './status/cluster-view.ts';
 
-const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
+const PHASES: readonly (readonly [MigrationView['phase'], string, string])[] = [
   ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],
   ['sealing', 'Seal', 'The cluster commits a decision that ends the epoch. Nothing changes before that.'],
   ['draining', 'Catch up', 'The new epoch is running, and lagging members are catching up.'],
@@ -12,40 +14,43 @@ const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
 
 /** Page with the progress of a migration, and the epochs since the node started. */
 export function migration(known: FeedState, now: number): ComponentChild {
-  const { cluster, migration: progress, events } = known;
+  const { cluster, events } = known;
   if (cluster === null) return quiet('The node has not reported its epoch yet.');
-  const { epoch, mechanism, migration: phase, migrationTarget: target } = cluster;
-  const behind = progress?.behind ?? [];
-  const at = PHASES.findIndex(([id]) => id === phase);
-  const epochs = events.filter(({ id }) => id.startsWith('epoch.') || id === 'members.changed');
+  const { epoch, mechanism, migrationTarget } = cluster;
+  const view = viewIn(known, cluster).migration;
+  const at = PHASES.findIndex(([id]) => id === view?.phase);
+  const history = events.filter(({ id }) => /^(epoch|migration|members)\./.test(id));
+  const last = history.findLast(({ id }) => id === 'epoch.began' || id === 'migration.failed');
+  const missing = view === null ? (migrationTarget?.members.filter(({ ready }) => !ready) ?? []) : [];
+  const state = view?.headline ?? 'No migration is in progress.';
   return [
-    h(
-      'p',
-      { class: 'lead' },
-      `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${describeProgress(cluster, known)}`,
-    ),
+    h('p', { class: 'lead' }, `Epoch ${epoch} runs ${titleOf(known, mechanism.id)}. ${state}`),
+    view === null && last?.id === 'migration.failed'
+      ? h('p', { class: 'bad' }, `${clock(last.at)}: ${last.text}`)
+      : null,
     h(
       'ol',
       { class: 'phases' },
-      PHASES.map(([id, title, text], i) =>
+      PHASES.map(([, title, text], i) =>
         h(
           'li',
           {
             class: i < at ? 'past' : i === at ? 'present' : 'next',
-            'aria-current': id === phase ? 'step' : undefined,
+            'aria-current': i === at ? 'step' : undefined,
           },
           h('b', {}, title),
           h('span', {}, text),
         ),
       ),
     ),
-    behind.length === 0
+    missing.length === 0
       ? null
-      : h('p', {}, `${sentence(plural(behind.length, 'member is', 'members are'))} catching up: ${quoted(behind)}.`),
-    target === null ? null : readiness(target, titleOf(known, target.mechanism)),
+      : h('p', {}, `These members have not been heard in this epoch: ${quoted(missing.map(({ id }) => id))}.`),
+    view === null ? null : readiness(view),
     section(
-      'Epochs',
-      epochs.length === 0 ? quiet('No epoch has begun since the node started.') : eventList(epochs, now),
+      'Epochs and migrations',
+      history.length === 0 ? quiet("The node's latest events show no change of epoch.") : eventList(history, now),
+      quiet('A refused migration appears only on the node that received the request.'),
     ),
     section(
       'Migrate the cluster',
@@ -56,13 +61,10 @@ export function migration(known: FeedState, now: number): ComponentChild {
   ];
 }
 
-function describeProgress({ migration: phase, migrationTarget: target }: Cluster, known: FeedState): string {
-  if (phase === 'idle') return 'No migration is in progress.';
-  if (phase === 'draining' || target === null) return '';
-  return `The cluster is migrating to ${titleOf(known, target.mechanism)}.`;
-}
-
-function readiness({ epoch, members }: NonNullable<Cluster['migrationTarget']>, title: string): ComponentChild {
-  const rows = members.map(({ id, ready }) => [id, ready ? 'ready' : h('strong', { class: 'bad' }, 'not ready')]);
-  return section('Readiness', table(`Members of epoch ${epoch}, with ${title}`, ['Member', 'State'], rows));
+function readiness({ members }: MigrationView): ComponentChild {
+  const rows = members.map(({ id, progress }) => [
+    id,
+    progress === 'ready' ? progress : h('strong', { class: 'bad' }, progress),
+  ]);
+  return rows.length === 0 ? null : section('Readiness', table('Members of the new epoch', ['Member', 'State'], rows));
 }

@@ -5,7 +5,8 @@ import type { MemberHealth } from '../rest.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { eventList } from './events.ts';
 import type { Cluster, FeedState } from './feed.ts';
-import { leaderOf, memberTable } from './members.ts';
+import { viewIn } from './health.ts';
+import { memberTable } from './members.ts';
 import { upgradeSection } from './upgrade.ts';
 
 /** A chart spans at least this many seconds, and grows to five minutes as the node's history does. */
@@ -19,7 +20,12 @@ export function overview(known: FeedState, now: number): ComponentChild {
   return [
     cluster === null
       ? null
-      : [figures(known), section('Members', memberTable(cluster)), upgradeSection(cluster), usage(cluster)],
+      : [
+          figures(known),
+          section('Members', memberTable(cluster, viewIn(known, cluster))),
+          upgradeSection(cluster),
+          usage(cluster),
+        ],
     section(
       'Latest events',
       events.length === 0 ? quiet('There are no events yet.') : eventList(events.slice(-6), now),
@@ -30,10 +36,9 @@ export function overview(known: FeedState, now: number): ComponentChild {
 }
 
 /** Shows the decision rate, the latency, the members that are up and the fault tolerance. */
-export function figures({ cluster, seconds }: FeedState): ComponentChild {
-  const { health, mayStillFail, fault } = cluster!;
-  const { members } = health;
-  const leader = leaderOf(cluster!);
+export function figures(known: FeedState): ComponentChild {
+  const { cluster, seconds } = known;
+  const { leader, members, tolerance } = viewIn(known, cluster!);
   const here = members.filter(({ state }) => state === 'up');
   const decisions = seconds.map((second) => second.decisions);
   const recent = decisions.slice(-RATE_SECONDS);
@@ -52,17 +57,16 @@ export function figures({ cluster, seconds }: FeedState): ComponentChild {
       quiet(p99 === null ? 'no proposals at this node in the last five minutes' : `99th percentile: ${duration(p99)}`),
     ]),
     measure('Members up', `${here.length} of ${members.length}`, [
-      memberDots(dots, dots.map(({ id, here: isHere }) => `node "${id}" ${isHere ? 'is up' : 'is down'}`).join(', ')),
+      memberDots(dots, members.map(({ id, state }) => `node "${id}": ${state}`).join(', ')),
       quiet(leader === null ? 'no leader' : `leader: ${leader}`),
     ]),
-    toleranceMeasure(fault === null ? mayStillFail : null, here),
+    toleranceMeasure(tolerance, here),
   );
 }
 
-/** A node that is not running cannot tell the fault tolerance, which is then null. */
 function toleranceMeasure(mayStillFail: number | null, up: readonly MemberHealth[]): ComponentChild {
   if (mayStillFail === null) return measure('Fault tolerance', '–', quiet('unknown to this node'));
-  if (mayStillFail < 0) return measure('Fault tolerance', '–', h('p', { class: 'bad' }, 'quorum lost'));
+  if (mayStillFail < 0) return measure('Fault tolerance', '–', h('p', { class: 'bad' }, 'no quorum in reach'));
   const needed = up.length - mayStillFail;
   const dots = up.map(({ id }, i) => ({ id, here: true, spare: i >= needed, leads: false }));
   const text = `${plural(mayStillFail, 'more member', 'more members')} may fail`;

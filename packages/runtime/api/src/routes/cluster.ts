@@ -19,7 +19,7 @@ import type { StreamedEvent } from '../streams.ts';
 export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJson(node(), clock);
 
 /** Builds the status report that the CLI and the dashboard show, with units in the field names. */
-async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
+export async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
   const report = await reportOf(node);
   const { members, integrity } = report;
   const { application } = node.epoch;
@@ -100,7 +100,7 @@ function streamed(noted: NumberedEvent): StreamedEvent {
   return { id: noted.number, event: describeEvent(noted.event).id, data: eventAsJson(noted) };
 }
 
-function eventAsJson({ number, at, event }: NumberedEvent): object {
+export function eventAsJson({ number, at, event }: NumberedEvent): object {
   return { number, at: timeOf(at), ...describeEvent(event) };
 }
 

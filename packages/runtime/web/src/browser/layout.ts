@@ -1,15 +1,7 @@
 import { h, type ComponentChild, type RenderableProps } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { clock } from './format.ts';
-
-/** What the banner says. */
-export interface Health {
-  readonly state: 'healthy' | 'degraded' | 'down' | 'unknown';
-  /** One sentence that states the condition. */
-  readonly headline: string;
-  /** One or two sentences with the reason. */
-  readonly reason: string;
-}
+import type { Health } from './health.ts';
 
 interface LayoutProps {
   readonly title: string;

@@ -1,5 +1,6 @@
 import { h, type ComponentChild } from 'preact';
 import { clock } from './format.ts';
+import type { LeaderTerm } from './health.ts';
 
 /** The size of the drawing, and the gap between two bands, in the units of its view box. */
 const WIDTH = 1000;
@@ -8,20 +9,15 @@ const GAP = 1.5;
 /** The number of colors that the style sheet has for bands. */
 const SHADES = 4;
 
-/** A period with one leader. */
-export interface LeaderTerm {
-  readonly leader: string;
-  readonly term: number;
-  /** Milliseconds since the Unix epoch. */
-  readonly from: number;
-  readonly to: number;
-}
-
-/** Draws a timeline of leaders, with band widths proportional to their time in office. */
-export function leaderTimeline(history: readonly LeaderTerm[]): ComponentChild {
-  const [first, last] = [history[0], history.at(-1)];
-  if (first === undefined || last === undefined) return null;
-  const whole = Math.max(1, last.to - first.from);
+/**
+ * Draws a timeline of leaders. A time without a leader stays empty.
+ *
+ * @param until The time of the data, by the server's clock.
+ */
+export function leaderTimeline(history: readonly LeaderTerm[], until: number): ComponentChild {
+  const [first] = history;
+  if (first === undefined) return null;
+  const whole = Math.max(1, until - first.from);
   const leaders = [...new Set(history.map(({ leader }) => leader))].sort();
   const band = ({ leader, term, from, to }: LeaderTerm): ComponentChild => {
     const [x, width] = [((from - first.from) / whole) * WIDTH, ((to - from) / whole) * WIDTH];
@@ -54,7 +50,7 @@ export function leaderTimeline(history: readonly LeaderTerm[]): ComponentChild {
       {},
       h('span', {}, clock(first.from)),
       leaders.map((leader, i) => h('span', { class: 'key' }, h('i', { class: `shade${i % SHADES}` }), leader)),
-      h('span', {}, 'now'),
+      h('span', {}, clock(until)),
     ),
   );
 }

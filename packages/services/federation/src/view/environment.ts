@@ -1,11 +1,18 @@
 import { facts, quiet, section, table } from '@hypersync/web/components';
 import { ago, clock, day, figure, quoted } from '@hypersync/web/format';
-import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
+import type { LeaderTerm } from '@hypersync/web/health';
+import { leaderTimeline } from '@hypersync/web/timeline';
 import { h, type ComponentChild } from 'preact';
 import type { EnvironmentStatus, FederationStatus, HistoryEntry, NodeStatus } from '../protocol/messages.ts';
 import { containerTable, deployTable } from './workload.ts';
 
 const MAX_NODE_ROWS = 100;
+/** The health of a node that is not in contact with the forge. */
+const SILENCES: Readonly<Record<NodeStatus['health'], string>> = {
+  active: 'not polling',
+  unheard: 'not heard since the forge started',
+  stale: 'stale',
+};
 
 /** Draws the leader, the nodes, the containers, the deploys and the leader history of one environment. */
 export function environmentPage(status: EnvironmentStatus, { now, ledger }: FederationStatus): ComponentChild {
@@ -24,19 +31,19 @@ export function environmentPage(status: EnvironmentStatus, { now, ledger }: Fede
     section(
       'Leader history',
       history.length === 0
-        ? quiet('No leader has been elected yet.')
+        ? quiet(term === 0 ? 'No leader has been elected yet.' : 'The forge has no recent event of this environment.')
         : [
-            leaderTimeline(termsOf(history, Date.parse(now))),
+            leaderTimeline(termsOf(status, Date.parse(now)), Date.parse(now)),
             table('The latest events, newest first.', ['Time', 'Event', 'Reason', '>Token'], history.map(historyRow)),
           ],
     ),
   ];
 }
 
-/** Lists the nodes in their rank order. If there are too many, the leaders and the stale nodes come first. */
+/** Lists the nodes in their rank order. If there are too many, the leaders and the silent nodes come first. */
 function nodeTable(nodes: readonly NodeStatus[]): ComponentChild {
   const urgency = ({ role, claimsLeadership, health }: NodeStatus): number =>
-    role === 'leader' || claimsLeadership ? 2 : Number(health === 'stale');
+    role === 'leader' || claimsLeadership ? 2 : Number(health !== 'active');
   const isCut = nodes.length > MAX_NODE_ROWS;
   const shown = isCut ? nodes.toSorted((a, b) => urgency(b) - urgency(a)).slice(0, MAX_NODE_ROWS) : nodes;
   const caption = isCut
@@ -50,12 +57,12 @@ function nodeRow(node: NodeStatus): readonly ComponentChild[] {
   const { nodeId, role, claimsLeadership, preferred, health, engine = '–', silentMs, priority, epoch, address } = node;
   const tags = [
     role === 'leader' && 'leader',
-    role !== 'leader' && claimsLeadership && health === 'active' && 'claims to lead',
+    role !== 'leader' && claimsLeadership && 'claims to lead',
     preferred && 'preferred',
   ];
   return [
     [nodeId, tags.map((tag) => (tag === false ? null : h('em', { class: 'tag' }, tag)))],
-    health === 'stale' ? h('strong', { class: 'bad' }, health) : health,
+    node.isResponsive === false ? h('strong', { class: 'bad' }, SILENCES[health]) : health,
     engine === 'unavailable' ? h('strong', { class: 'bad' }, engine) : engine,
     `${ago(silentMs)} ago`,
     priority,
@@ -81,11 +88,13 @@ function describe({ kind, leader, previous, nodes }: HistoryEntry): ComponentChi
   }
 }
 
-/** Converts the history, which is newest first, to the periods in which each leader held office. */
-function termsOf(history: readonly HistoryEntry[], now: number): readonly LeaderTerm[] {
+/** Returns the periods in which each leader held office. That of a silent node ends with its last heartbeat. */
+function termsOf({ history, nodes }: EnvironmentStatus, now: number): readonly LeaderTerm[] {
   const changes = history.filter(({ kind }) => kind.startsWith('leader-')).toReversed();
   return changes.flatMap(({ leader, term, at }, i) => {
-    const next = changes[i + 1];
-    return leader === null ? [] : [{ leader, term, from: Date.parse(at), to: next ? Date.parse(next.at) : now }];
+    const [from, next] = [Date.parse(at), changes[i + 1]];
+    const silent = nodes.find(({ nodeId, isResponsive }) => nodeId === leader && isResponsive === false);
+    const to = Math.min(next ? Date.parse(next.at) : now, silent ? Date.parse(silent.lastSeen) : now);
+    return leader === null ? [] : [{ leader, term, from, to: Math.max(from, to) }];
   });
 }

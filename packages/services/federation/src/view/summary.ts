@@ -1,33 +1,37 @@
-import { plural, quoted, sentence } from '@hypersync/web/format';
+import { ago, plural, quoted, sentence } from '@hypersync/web/format';
+import type { Health } from '@hypersync/web/health';
 import type { EnvironmentStatus } from '../protocol/messages.ts';
 
-/** What the banner says. The state selects its style. */
-export interface Summary {
-  readonly state: 'healthy' | 'degraded' | 'down' | 'unknown';
-  readonly headline: string;
-  readonly reason: string;
-}
-
-/** Returns the most urgent fact about an environment. `isCurrent` says whether the last poll succeeded. */
-export function summarize(status: EnvironmentStatus | undefined, isCurrent: boolean): Summary {
-  if (!isCurrent)
-    return { state: 'unknown', headline: 'The forge does not respond.', reason: 'This page may be out of date.' };
-  if (status === undefined) return { state: 'degraded', headline: 'No agent has reported yet.', reason: '' };
-  const { leader, splitBrain, activePeers, stalePeers } = status;
+/** Returns the most urgent fact about an environment. */
+export function summarize(status: EnvironmentStatus): Health {
+  const { leader, splitBrain, activePeers, stalePeers, unheardPeers = 0, nodes } = status;
   if (splitBrain !== null) {
     const reason = `The nodes ${quoted(splitBrain.nodes)} have acted as the leader at the same time.`;
     return { state: 'down', headline: 'The environment has a split brain.', reason };
   }
   if (leader === null) return { state: 'down', headline: 'No node leads.', reason: 'Deploys are refused.' };
-  const headline = `Node "${leader}" leads.`;
-  if (stalePeers > 0)
-    return { state: 'degraded', headline, reason: sentence(`${plural(stalePeers, 'node is', 'nodes are')} stale.`) };
-  const withoutEngine = status.nodes.filter(({ engine }) => engine === 'unavailable').length;
-  // Agents look for an engine by default, also in an environment that runs no containers.
-  const usesEngines = Boolean(status.deploys?.length) || status.nodes.some(({ engine }) => engine === 'available');
-  if (usesEngines && withoutEngine > 0) {
-    const reason = sentence(`${plural(withoutEngine, 'node has', 'nodes have')} no working container engine.`);
-    return { state: 'degraded', headline, reason };
+  const holder = nodes.find(({ role }) => role === 'leader');
+  if (holder?.isResponsive === false) {
+    const when = holder.health === 'unheard' ? 'since the forge started' : `for ${ago(holder.silentMs)}`;
+    const headline = `The leader "${leader}" has not been heard ${when}.`;
+    return { state: 'degraded', headline, reason: 'The forge names it as the leader until it is stale or replaced.' };
   }
-  return { state: 'healthy', headline, reason: sentence(`${plural(activePeers, 'node is', 'nodes are')} active.`) };
+  // Agents look for an engine by default, also in an environment that runs no containers.
+  const usesEngines = Boolean(status.deploys?.length) || nodes.some(({ engine }) => engine === 'available');
+  const active = nodes.filter(({ health }) => health === 'active');
+  const withoutEngine = usesEngines ? active.filter(({ engine }) => engine === 'unavailable').length : 0;
+  const troubles = [
+    counted(stalePeers, 'is', 'are', 'stale'),
+    counted(unheardPeers, 'has', 'have', 'not been heard since the forge started'),
+    counted(active.filter(({ isResponsive }) => isResponsive === false).length, 'has', 'have', 'stopped polling'),
+    counted(withoutEngine, 'has', 'have', 'no working container engine'),
+  ].flat();
+  const headline = `Node "${leader}" leads.`;
+  if (troubles.length > 0) return { state: 'degraded', headline, reason: troubles.join(' ') };
+  return { state: 'healthy', headline, reason: counted(activePeers, 'is', 'are', 'active').join('') };
+}
+
+/** Returns a sentence about a number of nodes, or none if the number is zero. */
+function counted(count: number, singular: string, pluralVerb: string, rest: string): string[] {
+  return count === 0 ? [] : [sentence(`${plural(count, `node ${singular}`, `nodes ${pluralVerb}`)} ${rest}.`)];
 }

@@ -20,8 +20,8 @@ export function containerTable(nodes: readonly NodeStatus[]): ComponentChild {
   return table(caption, ['Container', 'Node', 'State', 'Image'], shown);
 }
 
-function containerRows({ nodeId, health, engine, containers = [] }: NodeStatus): (readonly ComponentChild[])[] {
-  const isCurrent = health === 'active' && engine === 'available';
+function containerRows({ nodeId, isResponsive, engine, containers = [] }: NodeStatus): (readonly ComponentChild[])[] {
+  const isCurrent = isResponsive !== false && engine === 'available';
   return containers.map(({ name, state, image }) => [name, nodeId, isCurrent ? state : `unknown, was ${state}`, image]);
 }
 
