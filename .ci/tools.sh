@@ -4,9 +4,9 @@
 readonly TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-ci"
 
 readonly DEBIAN_PACKAGES=(
-  ansible-core chromium curl e2fsprogs etcd-client etcd-server g++ iproute2 jq libdevmapper1.02.1 libseccomp2 make
-  nats-server nginx-light openssl patroni postgresql prometheus python3-etcd python3-etcd3 python3-etcd3gw python3-grpc-tools
-  python3-grpcio lsof procps shellcheck softhsm2 systemd
+  ansible-core chromium curl e2fsprogs etcd-client etcd-server firefox-esr g++ iproute2 jq libdevmapper1.02.1 libseccomp2
+  make nats-server nginx-light openssl patroni postgresql prometheus python3-etcd python3-etcd3 python3-etcd3gw
+  python3-grpc-tools python3-grpcio lsof procps shellcheck softhsm2 systemd
 )
 # These are unpacked, not installed, so that they neither start a service nor replace the machine's own Docker.
 readonly ENGINE_PACKAGES=(busybox-static containerd docker.io runc)

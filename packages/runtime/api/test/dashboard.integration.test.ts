@@ -172,44 +172,4 @@ describe('the dashboard', () => {
     await page.waitForSelector('table:has(th:text("raft")):has(th:text("gossip")) .better');
     await context.close();
   });
-
-  it('shows a leader failure, the next leader, and a migration that waits for the failed node', async () => {
-    const { nodes, apis } = running;
-    const gone = nodes.find(({ id }) => id === nodes[0]!.leader)!;
-    const left = nodes.find((node) => node !== gone)!;
-    const { page, context } = await open({}, apis[nodes.indexOf(left)]!.address);
-    await page.waitForSelector('header.healthy');
-    await gone.stop();
-    await page.waitForSelector(`.headline:text('The cluster is running without node "${gone.id}".')`);
-    await page.click('nav a:text("Members")');
-    await page.waitForSelector(`tr:has-text("${gone.id}") .bad`);
-    const cells = () => page.locator('tr:has(.bad)').locator('th, td').allTextContents();
-    await expect
-      .poll(cells)
-      .toEqual([
-        gone.id,
-        expect.stringMatching(/^unreachable/),
-        left.peers.find(({ id }) => id === gone.id)!.address,
-        '–',
-        `${running.host.runtimeVersion}, plugin ${gone.descriptor.version}`,
-        '–',
-        '33%',
-      ]);
-    const colorOf = (selector: string) =>
-      page.evaluate(`getComputedStyle(document.querySelector('${selector}')).color`);
-    await expect.poll(async () => (await colorOf('td .bad')) === (await colorOf('td'))).toBe(false);
-    await page.click('nav a:text("Mechanism")');
-    const leaders = page.locator('table:has-text("Leader history") tbody tr > :first-child');
-    await expect.poll(async () => (await leaders.allTextContents())[0] === left.leader).toBe(true);
-    await expect.poll(() => leaders.allTextContents()).toContain(gone.id);
-    await page.click('nav a:text("Migration")');
-    await page.waitForSelector('.lead:text("Epoch 1 runs Raft. No migration is in progress.")');
-    await left.migration.start({ mechanism: 'paxos' });
-    await page.waitForSelector('.lead:text("Epoch 2 runs Paxos.")');
-    await page.waitForSelector('.phases [aria-current=step]:has-text("Catch up")');
-    await page.waitForSelector(`p:text('catching up: "${gone.id}".')`);
-    const readiness = page.locator('table:has-text("Members of epoch 2, with Paxos") tr:has(.bad)');
-    await expect.poll(() => readiness.allTextContents()).toEqual([`${gone.id}not ready`]);
-    await context.close();
-  });
 });

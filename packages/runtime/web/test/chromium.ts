@@ -27,7 +27,11 @@ const ADDRESS_BAR_PAGES = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup'];
 
 export function launchChromium(): Promise<Browser> {
   const disabled = [...DISABLED_BY_PLAYWRIGHT, ...ADDRESS_BAR_PAGES];
-  return chromium.launch({ executablePath, args: ['--no-sandbox', `--disable-features=${disabled.join()}`] });
+  const noOutsideHosts = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.*, EXCLUDE localhost';
+  return chromium.launch({
+    executablePath,
+    args: ['--no-sandbox', noOutsideHosts, `--disable-features=${disabled.join()}`],
+  });
 }
 
 const source = readFileSync(new URL('browser/accessibility.ts', import.meta.url), 'utf8');

@@ -1,9 +1,12 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
+import { useReading } from '@hypersync/web/reading';
 import { h, type ComponentChild } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Comparison, Requests, Results } from '../rest.ts';
-import type { Feed, FeedState } from './feed.ts';
-import { isProblem } from './node-api.ts';
+import type { FeedState } from './feed.ts';
+import { callNode, problemText } from './node-api.ts';
 
+type Query = NonNullable<Requests['recommendMechanism']['query']>;
 type Recommendation = Results['recommendMechanism']['mechanisms'][number];
 
 const CONSISTENCY = [
@@ -14,103 +17,78 @@ const CONSISTENCY = [
   ['approximate', 'approximate agreement'],
 ] as const;
 
-/** The latest query and its results. The form elements keep their own input. */
-let needs: NonNullable<Requests['recommendMechanism']['query']> = {
-  nodes: 5,
-  failures: 1,
-  consistency: 'order',
-  faults: 'crash',
-};
-let results: readonly Recommendation[] | null = null;
-let pair: readonly [string, string] = ['raft', 'pbft'];
-let comparison: Comparison | null = null;
+const FAULTS = [
+  ['crash', 'crash faults'],
+  ['byzantine', 'Byzantine faults'],
+] as const;
+
+const MAX_NODES = 1000;
+const INVALID = `Enter whole numbers of up to ${MAX_NODES}, with at least one node.`;
 
 /** Page that recommends a mechanism for a set of requirements and compares two mechanisms. */
-export function choose(known: FeedState, feed: Feed, redraw: () => void): ComponentChild {
-  const ask = async (): Promise<void> => {
-    const [recommended, compared] = await Promise.all([
-      feed.api.call('recommendMechanism', { query: needs }),
-      feed.api.call('compareMechanisms', { query: { mechanisms: pair.join(',') } }).catch(nullIfRefused),
-    ]);
-    results = recommended.mechanisms;
-    comparison = compared;
-    redraw();
-  };
-  // After any failure the page keeps its last results: the banner reports an outage, and the browser marks bad input.
-  const refresh = (): void => void ask().catch(() => undefined);
-  if (results === null) refresh();
-  const need = (name: keyof typeof needs) => (event: Event) => {
-    const { value, type } = event.target as HTMLInputElement;
-    if (value === '') return;
-    needs = { ...needs, [name]: type === 'number' ? Number(value) : value };
-    refresh();
-  };
-  const compareWith = (place: 0 | 1) => (event: Event) => {
-    const { value } = event.target as HTMLSelectElement;
-    pair = place === 0 ? [value, pair[1]] : [pair[0], value];
-    refresh();
-  };
+export function Choose({ known }: { readonly known: FeedState }): ComponentChild {
+  // A recommendation without the installed tier could name a mechanism that the user cannot run.
+  if (known.installation === null) return quiet('The catalog has not loaded yet.');
+  return [h(Recommend, { known }), h(Compare, { known })];
+}
+
+function Recommend({ known }: { readonly known: FeedState }): ComponentChild {
+  const [needs, setNeeds] = useState({ nodes: '5', failures: '1', faults: 'crash', consistency: 'order' });
+  // The list is gone while the next results load, so it cannot keep this state itself.
+  const [isOpen, setOpen] = useState(false);
+  const query = { ...needs, nodes: Number(needs.nodes), failures: Number(needs.failures) };
+  const isValid =
+    query.nodes > 0 && [needs.nodes, needs.failures].every((n) => /^\d+$/.test(n) && Number(n) <= MAX_NODES);
+  const { value, failure } = useReading(
+    isValid ? () => callNode('recommendMechanism', { query: query as Query }) : null,
+    [needs],
+  );
+  const set = (name: keyof typeof needs) => (text: string) => setNeeds((old) => ({ ...old, [name]: text }));
+  const number = (label: string, name: 'nodes' | 'failures', min: number): ComponentChild =>
+    h(
+      'label',
+      {},
+      h('span', {}, label),
+      h('input', { type: 'number', min, max: MAX_NODES, value: needs[name], onInput: withValue(set(name)) }),
+    );
+  const unsuitable = value?.mechanisms.filter(({ fits }) => !fits) ?? [];
   return [
-    needsForm(need),
-    results === null ? quiet('Loading …') : recommendations(results, known),
-    section(
-      'Compare two mechanisms',
-      h(
-        'form',
-        { class: 'filter' },
-        ([0, 1] as const).map((place) =>
-          h('label', {}, place === 0 ? 'First ' : 'Second ', mechanismSelect(known, pair[place], compareWith(place))),
-        ),
-      ),
-      comparison === null ? quiet('Choose two different mechanisms.') : comparisonTable(comparison),
+    h(
+      'form',
+      { class: 'needs', onSubmit: (event: Event) => event.preventDefault() },
+      number('Nodes', 'nodes', 1),
+      number('Failures to tolerate', 'failures', 0),
+      select('Fault model', FAULTS, needs.faults, set('faults')),
+      select('Consistency', CONSISTENCY, needs.consistency, set('consistency')),
     ),
+    isValid ? null : h('p', { class: 'bad' }, INVALID),
+    value === null ? isValid && pending(failure) : recommendations(value.mechanisms, query.nodes, known),
+    unsuitable.length === 0
+      ? null
+      : h(
+          'details',
+          { open: isOpen, onToggle: (event: Event) => setOpen((event.target as HTMLDetailsElement).open) },
+          h('summary', {}, `Unsuitable mechanisms (${unsuitable.length})`),
+          table(
+            'Unsuitable mechanisms',
+            ['Mechanism', 'Reasons'],
+            unsuitable.map(({ title, reasons }) => [title, reasons.join('; ')]),
+          ),
+        ),
   ];
 }
 
-/** The node refuses to compare a mechanism with itself, or with one that the vendor does not offer. */
-function nullIfRefused(thrown: unknown): null {
-  if (isProblem(thrown)) return null;
-  throw thrown;
-}
-
-function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): ComponentChild {
-  const options = (all: readonly (readonly [string, string])[], chosen: string | undefined): ComponentChild =>
-    all.map(([value, text]) => h('option', { value, selected: value === chosen }, text));
-  const faults = [
-    ['crash', 'crash faults'],
-    ['byzantine', 'Byzantine faults'],
-  ] as const;
-  const number = (name: 'nodes' | 'failures', least: number): ComponentChild =>
-    h('input', { type: 'number', min: least, max: 1000, defaultValue: needs[name], onInput: need(name) });
-  return h(
-    'form',
-    { class: 'needs', onSubmit: (event: Event) => event.preventDefault() },
-    h('label', {}, h('span', {}, 'Nodes'), number('nodes', 1)),
-    h('label', {}, h('span', {}, 'Failures to tolerate'), number('failures', 0)),
-    h(
-      'label',
-      {},
-      h('span', {}, 'Fault model'),
-      h('select', { onChange: need('faults') }, options(faults, needs.faults)),
-    ),
-    h(
-      'label',
-      {},
-      h('span', {}, 'Consistency'),
-      h('select', { onChange: need('consistency') }, options(CONSISTENCY, needs.consistency)),
-    ),
-  );
-}
-
-function recommendations(all: readonly Recommendation[], { cluster }: FeedState): ComponentChild {
+function recommendations(all: readonly Recommendation[], nodes: number, known: FeedState): ComponentChild {
   const fitting = all.filter(({ fits }) => fits);
-  const [best, ...others] = fitting;
-  const rest = all.filter(({ fits }) => !fits);
-  const nearest = all.filter(({ nearestIn }) => nearestIn !== undefined);
+  const best = fitting.find(({ tier }) => tierNote(known, tier) === null) ?? fitting[0];
+  const others = fitting.filter((one) => one !== best);
+  const nearest = all.filter((one) => one.nearestIn !== undefined && one !== best);
   // Omit reasons that already appear under the best match.
-  const line = ({ title, reasons }: Recommendation): readonly ComponentChild[] => [
+  const line = ({ title, reasons, tier }: Recommendation): readonly ComponentChild[] => [
     title,
-    reasons.filter((reason) => best?.reasons.includes(reason) !== true).join('; '),
+    [tierNote(known, tier), ...reasons]
+      .filter((reason) => reason !== null && best?.reasons.includes(reason) !== true)
+      .join('; '),
   ];
   return [
     best === undefined
@@ -124,29 +102,68 @@ function recommendations(all: readonly Recommendation[], { cluster }: FeedState)
             {},
             best.reasons.map((reason) => h('li', {}, reason)),
           ),
-          best.mechanism === cluster?.mechanism.id
-            ? quiet('The cluster already runs this mechanism.')
-            : command(`hypersync migrate plan --to ${best.mechanism}`),
+          nextStep(best, nodes, known),
         ),
     nearest.length === 0 ? null : table('Nearest choice in your tier', ['Mechanism', 'Differences'], nearest.map(line)),
     others.length === 0 ? null : table('Other suitable mechanisms', ['Mechanism', 'Differences'], others.map(line)),
-    rest.length === 0
-      ? null
-      : h(
-          'details',
-          {},
-          h('summary', {}, `Unsuitable mechanisms (${rest.length})`),
-          table('Unsuitable mechanisms', ['Mechanism', 'Reasons'], rest.map(line)),
-        ),
   ];
 }
 
-function mechanismSelect({ mechanisms }: FeedState, chosen: string, onChange: (event: Event) => void): ComponentChild {
-  return h(
-    'select',
-    { onChange },
-    mechanisms.map(({ id, title }) => h('option', { value: id, selected: id === chosen }, title)),
+function nextStep({ mechanism, title, tier }: Recommendation, nodes: number, known: FeedState): ComponentChild {
+  const note = tierNote(known, tier);
+  const { title: installed, maxNodes } = known.installation!;
+  if (note !== null)
+    return h('p', { class: 'bad' }, `With ${nodes} nodes, ${title} ${note}. Your tier is ${installed}.`);
+  if (maxNodes > 0 && nodes > maxNodes) return h('p', { class: 'bad' }, `Your license allows only ${maxNodes} nodes.`);
+  if (mechanism === known.cluster?.mechanism.id) return quiet('The cluster already runs this mechanism.');
+  return command(`hypersync migrate plan --to ${mechanism}`);
+}
+
+/** Says which tier a mechanism needs; null if the installed one is enough. */
+function tierNote({ tiers }: FeedState, needed: Recommendation['tier']): string | null {
+  const at = tiers.findIndex(({ id }) => id === needed);
+  if (at < 0) return 'is in no tier';
+  return at > tiers.findIndex(({ installed }) => installed) ? `needs the ${tiers[at]!.title} tier` : null;
+}
+
+function Compare({ known }: { readonly known: FeedState }): ComponentChild {
+  const [first, setFirst] = useState('raft');
+  const [second, setSecond] = useState('pbft');
+  const mechanisms = `${first},${second}`;
+  const { value, failure } = useReading(
+    first === second ? null : () => callNode('compareMechanisms', { query: { mechanisms } }),
+    [mechanisms],
   );
+  const options = known.mechanisms.map(({ id, title, firstTier }) => {
+    const note = tierNote(known, firstTier);
+    return [id, note === null ? title : `${title} (${note})`] as const;
+  });
+  const absence = first === second ? quiet('Choose two different mechanisms.') : pending(failure);
+  return section(
+    'Compare two mechanisms',
+    h(
+      'form',
+      { class: 'needs' },
+      select('First', options, first, setFirst),
+      select('Second', options, second, setSecond),
+    ),
+    value === null ? absence : comparisonTable(value),
+  );
+}
+
+const pending = (failure: unknown): ComponentChild =>
+  failure === null ? quiet('Loading …') : h('p', { class: 'bad' }, problemText(failure));
+
+const withValue = (set: (value: string) => void) => (event: Event) => set((event.target as HTMLInputElement).value);
+
+function select(
+  label: string,
+  options: readonly (readonly [value: string, text: string])[],
+  chosen: string,
+  set: (value: string) => void,
+): ComponentChild {
+  const items = options.map(([value, text]) => h('option', { value }, text));
+  return h('label', {}, h('span', {}, label), h('select', { value: chosen, onChange: withValue(set) }, items));
 }
 
 function comparisonTable({ nodes, mechanisms, aspects }: Comparison): ComponentChild {

@@ -1,33 +1,39 @@
 import { quiet } from '@hypersync/web/components';
 import { ago, clock } from '@hypersync/web/format';
 import { h, type ComponentChild } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Event as NodeEvent } from '../rest.ts';
 import type { FeedState } from './feed.ts';
 
 const MARKS = { info: '', warn: 'warning', error: 'error' } as const;
 
-let wanted = '';
-let onlyTrouble = false;
-
 /** Page with the filterable event list, newest first. */
-export function events({ events: all }: FeedState, now: number, redraw: () => void): ComponentChild {
+export function Events({
+  known: { events: all },
+  now,
+}: {
+  readonly known: FeedState;
+  readonly now: number;
+}): ComponentChild {
+  const [wanted, setWanted] = useState('');
+  const [onlyTrouble, setOnlyTrouble] = useState(false);
   const found = all.filter(
-    ({ text, id, level }) => (!onlyTrouble || level !== 'info') && `${id} ${text}`.toLowerCase().includes(wanted),
+    ({ text, id, level }) =>
+      (!onlyTrouble || level !== 'info') && `${id} ${text}`.toLowerCase().includes(wanted.toLowerCase()),
   );
-  const search = (event: Event): void => {
-    wanted = (event.target as HTMLInputElement).value.toLowerCase();
-    redraw();
-  };
-  const narrow = (event: Event): void => {
-    onlyTrouble = (event.target as HTMLInputElement).checked;
-    redraw();
-  };
+  const search = (event: Event): void => setWanted((event.target as HTMLInputElement).value);
+  const narrow = (): void => setOnlyTrouble(!onlyTrouble);
   return [
     h(
       'form',
       { class: 'filter', role: 'search', onSubmit: (event: Event) => event.preventDefault() },
-      h('label', {}, 'Search ', h('input', { type: 'search', onInput: search })),
-      h('label', {}, h('input', { type: 'checkbox', onChange: narrow }), ' Warnings and errors only'),
+      h('label', {}, 'Search ', h('input', { type: 'search', value: wanted, onInput: search })),
+      h(
+        'label',
+        {},
+        h('input', { type: 'checkbox', checked: onlyTrouble, onClick: narrow }),
+        ' Warnings and errors only',
+      ),
       h('output', {}, `${found.length} of ${all.length}`),
     ),
     found.length === 0 ? quiet('No events match.') : eventList(found, now),
@@ -44,10 +50,10 @@ export function eventList(some: readonly NodeEvent[], now: number): ComponentChi
     { class: 'events' },
     some
       .toReversed()
-      .map(({ at, id, level, text }) =>
+      .map(({ number, at, id, level, text }) =>
         h(
           'li',
-          { class: level },
+          { key: number, class: level },
           h('time', { datetime: at, title: `${ago(now - Date.parse(at))} ago` }, clock(at)),
           h('span', { class: 'text' }, MARKS[level] === '' ? null : h('b', {}, MARKS[level], ' '), text),
           h('code', {}, id),

@@ -1,18 +1,8 @@
-import {
-  httpRequestOf,
-  type Event as NodeEvent,
-  type Governance,
-  type Installation,
-  type Mechanism,
-  type Migration,
-  type Problem,
-  type Results,
-  type Tier,
-} from '../rest.ts';
-import { authorization, isProblem, NodeApi, storeToken } from './node-api.ts';
-
-/** The node that serves this page is of the same release, so it reports every optional field. */
-export type Cluster = Required<Results['getCluster']>;
+import { useReading } from '@hypersync/web/reading';
+import type { Event as NodeEvent, Governance, Installation, Mechanism, Problem, Results, Tier } from '../rest.ts';
+import { callNode, isProblem } from './node-api.ts';
+import type { Session } from './session.ts';
+import type { Cluster } from './status/cluster-view.ts';
 
 /** All data that the pages show, and its age. */
 export interface FeedState {
@@ -21,7 +11,6 @@ export interface FeedState {
   readonly heardAt: number | null;
   readonly seconds: Results['getActivity']['seconds'];
   readonly events: readonly NodeEvent[];
-  readonly migration: Migration | null;
   readonly governance: Governance | null;
   readonly installation: Installation | null;
   readonly tiers: readonly Tier[];
@@ -35,125 +24,73 @@ export function titleOf({ mechanisms }: FeedState, id: string): string {
   return mechanisms.find((mechanism) => mechanism.id === id)?.title ?? id;
 }
 
+type Catalog = Pick<FeedState, 'installation' | 'tiers' | 'mechanisms'>;
+type Status = Omit<FeedState, keyof Catalog>;
+
 const EVERY_MS = 1000;
-const CATALOG_EVERY_ROUNDS = 30;
-const TIMEOUT_MS = 3000;
+const CATALOG_EVERY_MS = 10_000;
 const MAX_EVENTS = 1000;
 
-/** Polls the node that served this page every second, and follows its event stream. */
-export class Feed {
-  readonly api = new NodeApi({ timeoutMs: TIMEOUT_MS });
-  #known: FeedState = {
-    cluster: null,
-    heardAt: null,
-    seconds: [],
-    events: [],
-    migration: null,
-    governance: null,
-    installation: null,
-    tiers: [],
-    mechanisms: [],
-    problem: null,
-  };
-  readonly #changed: () => void;
+const NO_CATALOG: Catalog = { installation: null, tiers: [], mechanisms: [] };
+const NO_STATUS: Status = {
+  cluster: null,
+  heardAt: null,
+  seconds: [],
+  events: [],
+  governance: null,
+  problem: null,
+};
 
-  constructor(changed: () => void) {
-    this.#changed = changed;
-  }
+/** Whether the node has refused the user's token, or the lack of one. */
+export const needsToken = ({ problem }: Status): boolean => problem?.code === 'HS-2301';
 
-  get known(): FeedState {
-    return this.#known;
-  }
+/**
+ * Polls the node that served this page. It opens no stream, because all tabs share six connections to a host. After a
+ * network error the last data stays, and the banner shows its age.
+ *
+ * `now` is the end of the latest poll. A browser delays the polls of a hidden tab, which says nothing about the node.
+ */
+export function useFeed(session: Session): { readonly known: FeedState; readonly now: number } {
+  const { value, failure, at } = useReading(readStatus, [session], () => EVERY_MS);
+  const status = value ?? NO_STATUS;
+  const isAdmitted = value !== null && !needsToken(value);
+  const catalog = useReading(isAdmitted ? readCatalog : null, [session], () => CATALOG_EVERY_MS);
+  return { known: { ...status, ...(catalog.value ?? NO_CATALOG) }, now: failure === null ? (status.heardAt ?? at) : at };
+}
 
-  start(): void {
-    void this.#poll();
-    void this.#follow();
-  }
-
-  /** Stores the token until the tab is closed. */
-  signIn(token: string): void {
-    storeToken(token);
-    this.#update({ problem: null });
-  }
-
-  async #poll(): Promise<void> {
-    for (let round = 0; ; round++) {
-      await Promise.all([
-        this.#pollStatus(),
-        round % CATALOG_EVERY_ROUNDS === 0 || this.#known.tiers.length === 0 ? this.#pollCatalog() : null,
-      ]);
-      this.#changed();
-      await pause(EVERY_MS);
-    }
-  }
-
-  async #pollStatus(): Promise<void> {
-    try {
-      const cluster = (await this.api.call('getCluster')) as Cluster;
-      this.#update({ cluster, heardAt: Date.now(), problem: null });
-      const [{ seconds }, migration, governance] = await Promise.all([
-        this.api.call('getActivity'),
-        this.api.call('getMigration'),
-        this.api.call('getGovernance'),
-      ]);
-      this.#update({ seconds, migration, governance });
-    } catch (thrown) {
-      // On a network error, keep the last data. The banner shows its age.
-      if (isProblem(thrown)) this.#update({ problem: thrown, heardAt: Date.now(), cluster: null });
-    }
-  }
-
-  async #pollCatalog(): Promise<void> {
-    try {
-      const installation = await this.api.call('getInstallation');
-      const { tiers } = await this.api.call('listTiers');
-      const { mechanisms } = await this.api.call('listMechanisms', { params: { tier: tiers.at(-1)!.id } });
-      this.#update({ installation, tiers, mechanisms });
-    } catch {
-      // Any failure here also makes the status poll fail, which reports it. A later round loads the catalog.
-    }
-  }
-
-  async #follow(): Promise<never> {
-    for (;;) {
-      try {
-        await this.#read();
-      } catch {
-        // The status poll reports an outage. Whatever has ended the stream, it is opened again.
-      }
-      await pause(EVERY_MS);
-    }
-  }
-
-  async #read(): Promise<void> {
-    const last = this.#known.events.at(-1)?.number ?? 0;
-    const headers = { ...authorization(), accept: 'text/event-stream', 'last-event-id': String(last) };
-    const answer = await fetch(httpRequestOf('listEvents').path, { headers });
-    if (!answer.ok || answer.body === null) return;
-    const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let text = ''; ;) {
-      const { done, value = '' } = await reader.read();
-      if (done) return;
-      const blocks = (text + value).split('\n\n');
-      text = blocks.pop() ?? '';
-      const events = blocks.flatMap((block) => /^id: .*^data: (.*)$/ms.exec(block)?.[1] ?? []);
-      if (events.length > 0) this.#note(events.map((event) => JSON.parse(event) as NodeEvent));
-    }
-  }
-
-  #note(events: readonly NodeEvent[]): void {
-    // Event numbers restart at 1 when the node restarts.
-    const restarted = (events[0]?.number ?? 0) <= (this.#known.events.at(-1)?.number ?? 0);
-    const before = restarted ? [] : this.#known.events;
-    this.#update({ events: [...before, ...events].slice(-MAX_EVENTS) });
-    this.#changed();
-  }
-
-  #update(changes: Partial<FeedState>): void {
-    this.#known = { ...this.#known, ...changes };
+/** Reads all parts of the status or none, so that no part is older than the banner says. */
+async function readStatus(last: Status | null): Promise<Status> {
+  // The node counts each refused request as a guess, and limits those.
+  if (last !== null && needsToken(last)) return last;
+  const earlier = last?.events ?? [];
+  try {
+    const cluster = (await callNode('getCluster')) as Cluster;
+    const [{ seconds }, governance, events] = await Promise.all([
+      callNode('getActivity'),
+      callNode('getGovernance'),
+      readEvents(earlier),
+    ]);
+    return { cluster, heardAt: Date.now(), seconds, events, governance, problem: null };
+  } catch (thrown) {
+    if (!isProblem(thrown)) throw thrown;
+    // One error does not empty the page. The data keeps its own time.
+    if (last?.problem === null) return { ...last, problem: thrown };
+    return { ...NO_STATUS, heardAt: Date.now(), events: earlier, problem: thrown };
   }
 }
 
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** Adds the new events. It asks for the last known one too, because the numbers restart with the node. */
+async function readEvents(earlier: readonly NodeEvent[]): Promise<readonly NodeEvent[]> {
+  const last = earlier.at(-1);
+  const { events } = await callNode('listEvents', { query: { after: (last?.number ?? 1) - 1 } });
+  if (last === undefined) return events;
+  const isContinued = events[0]?.number === last.number && events[0].at === last.at;
+  return isContinued ? [...earlier, ...events.slice(1)].slice(-MAX_EVENTS) : readEvents([]);
+}
+
+async function readCatalog(): Promise<Catalog> {
+  const installation = await callNode('getInstallation');
+  const { tiers } = await callNode('listTiers');
+  const { mechanisms } = await callNode('listMechanisms', { params: { tier: tiers.at(-1)!.id } });
+  return { installation, tiers, mechanisms };
 }

@@ -1,7 +1,7 @@
 import { ago } from '@hypersync/web/format';
 import type { Health } from '@hypersync/web/health';
-import { titleOf, type Cluster, type FeedState } from './feed.ts';
-import { viewOf, type ClusterView } from './status/cluster-view.ts';
+import { titleOf, type FeedState } from './feed.ts';
+import { viewOf, type Cluster, type ClusterView } from './status/cluster-view.ts';
 
 /** Age in ms after which data counts as stale. */
 export const FRESH_MS = 4000;

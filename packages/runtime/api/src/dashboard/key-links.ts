@@ -13,7 +13,7 @@ export interface Place {
 /** Returns the URL fragment that shows a prefix and a key. */
 export function linkTo({ prefix, key }: Place): string {
   const query = new URLSearchParams();
-  if (prefix) query.set('prefix', prefix);
+  if (prefix !== null) query.set('prefix', prefix);
   if (typeof key === 'string') query.set('key', key);
   else if (key !== null) query.set('key64', base64UrlOf(key));
   return query.size === 0 ? '#/keys' : `#/keys?${String(query).replaceAll('%2F', '/')}`;

@@ -1,6 +1,6 @@
 /** @file The requests with which the key page reads keys, leases and locks. */
 import type { Entry, Leases, Page, Permissions, Requests, Value } from '../rest.ts';
-import { isProblem, type NodeApi } from './node-api.ts';
+import { callerWith, isProblem } from './node-api.ts';
 import { base64Of, base64UrlOf, bytesOf } from './stored-bytes.ts';
 
 const PAGE_KEYS = 50;
@@ -14,6 +14,8 @@ type ListQuery = NonNullable<Requests['listValues']['query']>;
 
 /** One page of the keys with a prefix. */
 export interface Listing {
+  readonly prefix: string;
+  readonly pageEnds: readonly Value[];
   readonly entries: readonly Entry[];
   readonly revision: number;
   /** The number of keys with the prefix, and of those on earlier pages. */
@@ -30,75 +32,114 @@ export interface Lock {
   readonly isComplete: boolean;
 }
 
-/** Reads what the key page shows. */
-export class KeyReads {
-  readonly #api: NodeApi;
+/** A key that the user has opened. */
+export interface OpenKey {
+  /** Null if the key has no value. */
+  readonly entry: Entry | null;
+  readonly mayDo: Permissions;
+}
 
-  constructor(api: NodeApi) {
-    this.#api = api;
-  }
+/** The part of the store that the user has asked for. */
+export interface Selection {
+  /** Null for the first prefix that the user may read. */
+  readonly prefix: string | null;
+  /** The last key of each page before the one that is shown. */
+  readonly pageEnds: readonly Value[];
+  /** The lock for which the open key contends. */
+  readonly lockName: string | null;
+}
 
-  /** Returns the prefixes that the user may read. The empty one means all keys. */
-  async readablePrefixes(): Promise<readonly string[]> {
-    return (await this.#api.call('listReadablePrefixes')).prefixes;
-  }
+/** What the key page shows, except the open key. */
+export interface StoreView {
+  /** Identifies the selection and the store's revision; null if the revision is unknown. */
+  readonly stamp: string | null;
+  /** Prefixes that the user may read. The empty one means all keys. */
+  readonly readable: readonly string[];
+  /** Null if no prefix was selected and none was found that the user may read. */
+  readonly listing: Listing | null;
+  /** Null if the cluster has no leases, or the user may not list them. */
+  readonly leases: readonly Lease[] | null;
+  /** The keys of the leases that are shown, as far as the user may read them. */
+  readonly leaseKeys: ReadonlyMap<number, readonly Value[] | null>;
+  readonly locks: readonly Lock[];
+  /** What the user may do with some key. */
+  readonly mayDo: Permissions;
+}
 
-  /** Lists the keys that follow `after`. The API's cursor would keep every later page at the revision of the first. */
-  async listing(prefix: string, after: Value | undefined): Promise<Listing> {
-    const query = { keysOnly: true, count: true, limit: PAGE_KEYS };
-    const first = await this.#list({ ...query, prefix });
-    const total = first.count ?? 0;
-    const page = after === undefined ? first : await this.#list({ ...query, ...rest(prefix, after) });
-    return { entries: page.entries, revision: page.revision, total, before: Math.max(0, total - (page.count ?? 0)) };
-  }
+/** The timeout is longer than the node's own, so that the page can show the node's error. */
+export const callStore = callerWith(15_000);
 
-  /** Returns null if the key has no value. */
-  async entry(key: Value): Promise<Entry | null> {
-    return (await this.#list(selecting(key))).entries[0] ?? null;
-  }
+const list = (query: ListQuery): Promise<Page> => callStore('listValues', { query });
 
-  /** Returns what the user may do with a key, or for null with some key. */
-  permissions(key: Value | null): Promise<Permissions> {
-    return this.#api.call('getPermissions', { query: key === null ? {} : selecting(key) });
-  }
+/** Returns null if the key has no value. */
+export async function readEntry(key: Value, keysOnly = false): Promise<Entry | null> {
+  return (await list({ ...selecting(key), keysOnly })).entries[0] ?? null;
+}
 
-  /** Returns null if the cluster has no leases, or the user may not list them. */
-  leases(): Promise<Leases | null> {
-    return unlessRefused(this.#api.call('listLeases'));
-  }
+/** Reads a key. Its value, which can be large, is read again only if its revision has changed or is unknown. */
+export async function readOpenKey(key: Value, last: OpenKey | null): Promise<OpenKey> {
+  const known = last?.entry?.modRevision ? last.entry : null;
+  const isUnchanged = known !== null && (await readEntry(key, true))?.modRevision === known.modRevision;
+  const entry = isUnchanged ? known : await readEntry(key);
+  return { entry, mayDo: await callStore('getPermissions', { query: selecting(key) }) };
+}
 
-  /** Returns null if the lease has ended, or the user may not read its keys. */
-  async keysOf({ lease }: Lease): Promise<readonly Value[] | null> {
-    const found = await unlessRefused(this.#api.call('getLease', { params: { lease }, query: { keys: true } }));
-    return found?.keys ?? null;
-  }
+/** Reads the leases. The keys are read again only if the store's revision has changed or is unknown. */
+export async function readStore(selection: Selection, last: StoreView | null): Promise<StoreView> {
+  const { leases = null, revision } = (await unlessRefused(callStore('listLeases'))) ?? {};
+  const mayDo = await callStore('getPermissions');
+  const stamp = revision === undefined ? null : JSON.stringify([revision, selection]);
+  if (stamp !== null && stamp === last?.stamp) return { ...last, leases, mayDo };
+  const { prefixes: readable } = await callStore('listReadablePrefixes');
+  const prefix = selection.prefix ?? readable[0];
+  const [listing, attached] = await Promise.all([
+    prefix === undefined ? null : readListing(prefix, selection.pageEnds),
+    Promise.all((leases ?? []).slice(0, SHOWN_LEASES).map(async (one) => [one.lease, await readKeysOf(one)] as const)),
+  ]);
+  const leased = attached.flatMap(([lease, keys]) => keys?.map((key) => ({ key, lease })) ?? []);
+  const locks = await readLocks([selection.lockName, ...[...(listing?.entries ?? []), ...leased].map(lockNameOf)]);
+  return { stamp, readable, listing, leases, leaseKeys: new Map(attached), locks, mayDo };
+}
 
-  /** Returns the locks for which any of these keys contends. */
-  async locks(keys: readonly Pick<Entry, 'key' | 'lease'>[]): Promise<readonly Lock[]> {
-    const names = [...new Set(keys.flatMap((entry) => lockNameOf(entry) ?? []))].slice(0, SHOWN_LEASES).sort();
-    const locks = await Promise.all(names.map((name) => unlessRefused(this.#lock(name))));
-    return locks
-      .filter((lock) => lock !== null)
-      .filter(({ contenders, isComplete }) => contenders.length > 0 || !isComplete);
-  }
+/** Lists one page. The API's cursor would keep every later page at the revision of the first. */
+async function readListing(prefix: string, pageEnds: readonly Value[]): Promise<Listing> {
+  const query = { keysOnly: true, count: true, limit: PAGE_KEYS };
+  const first = await list({ ...query, prefix });
+  const [total, after] = [first.count ?? 0, pageEnds.at(-1)];
+  const {
+    entries,
+    revision,
+    count = 0,
+  } = after === undefined ? first : await list({ ...query, ...rest(prefix, after) });
+  return { prefix, pageEnds, entries, revision, total, before: Math.max(0, total - count) };
+}
 
-  async #lock(name: string): Promise<Lock> {
-    const { entries, next } = await this.#list({ prefix: `${name}/`, keysOnly: true });
-    const contenders = entries.filter((entry) => lockNameOf(entry) === name);
-    return {
-      name,
-      contenders: contenders.sort((a, b) => a.createRevision - b.createRevision),
-      isComplete: next === null,
-    };
-  }
+/** Returns null if the lease has ended, or the user may not read its keys. */
+async function readKeysOf({ lease }: Lease): Promise<readonly Value[] | null> {
+  const found = await unlessRefused(callStore('getLease', { params: { lease }, query: { keys: true } }));
+  return found?.keys ?? null;
+}
 
-  #list(query: ListQuery): Promise<Page> {
-    return this.#api.call('listValues', { query });
-  }
+async function readLocks(candidates: readonly (string | null)[]): Promise<readonly Lock[]> {
+  const names = [...new Set(candidates.filter((name) => name !== null))].slice(0, SHOWN_LEASES).sort();
+  const locks = await Promise.all(names.map((name) => unlessRefused(readLock(name))));
+  return locks
+    .filter((lock) => lock !== null)
+    .filter(({ contenders, isComplete }) => contenders.length > 0 || !isComplete);
+}
+
+async function readLock(name: string): Promise<Lock> {
+  const { entries, next } = await list({ prefix: `${name}/`, keysOnly: true });
+  const contenders = entries.filter((entry) => lockNameOf(entry) === name);
+  return {
+    name,
+    contenders: contenders.sort((a, b) => a.createRevision - b.createRevision),
+    isComplete: next === null,
+  };
 }
 
 /** Returns the lock for which a key contends, or null. A contender's key ends with its own lease ID in hex. */
-function lockNameOf({ key, lease }: Pick<Entry, 'key' | 'lease'>): string | null {
+export function lockNameOf({ key, lease }: Pick<Entry, 'key' | 'lease'>): string | null {
   const tail = `/${lease.toString(16)}`;
   return lease !== 0 && typeof key === 'string' && key.endsWith(tail) ? key.slice(0, -tail.length) : null;
 }

@@ -1,70 +1,118 @@
 import { facts, quiet, table } from '@hypersync/web/components';
 import { bytes, figure } from '@hypersync/web/format';
+import { useReading, type Reading } from '@hypersync/web/reading';
 import { h, type ComponentChild } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Entry, Value } from '../rest.ts';
-import type { BrowserState, KeyBrowser, OpenKey } from './key-browser.ts';
+import type { FeedState } from './feed.ts';
 import type { KeyEditor } from './key-editor.ts';
-import { keyForm } from './key-form.ts';
+import { KeyForm } from './key-form.ts';
 import { linkTo, placeIn } from './key-links.ts';
-import type { Listing } from './key-reads.ts';
+import { lockNameOf, readOpenKey, readStore, type Listing, type OpenKey, type StoreView } from './key-reads.ts';
 import { leaseSection, lockSection, timeLeft } from './leases.ts';
+import { problemText } from './node-api.ts';
 import { bytesOf, keyText, SHOWN_BYTES, valueText } from './stored-bytes.ts';
 
+interface KeysProps {
+  readonly known: FeedState;
+  readonly fragment: string;
+  readonly editor: KeyEditor;
+}
+
 /** Page that lists keys by prefix, shows and changes their values, and shows locks and leases. */
-export function keys(browser: KeyBrowser, editor: KeyEditor): ComponentChild {
-  const { state, error } = browser;
-  const done = (key: Value): void => {
-    location.hash = linkTo({ ...placeIn(location.hash), key });
-    void browser.refresh();
+export function Keys({ known, fragment, editor }: KeysProps): ComponentChild {
+  const { prefix, key } = placeIn(fragment);
+  const keyId = JSON.stringify(key);
+  // Without a quorum, each read would hold one of the browser's few connections until its timeout.
+  const reason = known.cluster?.health.reason ?? null;
+  const outage = reason === null || reason.kind === 'waiting' ? null : reason.message;
+  const paging = useMemo(() => ({ pageEnds: [] as readonly Value[] }), [prefix]);
+  const open = useKeyReading<OpenKey>(key === null || outage !== null ? null : (last) => readOpenKey(key, last), [
+    keyId,
+    editor.changesMade,
+  ]);
+  const entry = open.value?.entry ?? null;
+  const lockName = entry && lockNameOf(entry);
+  const store = useKeyReading<StoreView>(
+    outage === null ? (last) => readStore({ prefix, ...paging, lockName }, last) : null,
+    [prefix],
+  );
+  const view = store.value;
+  const failure = store.failure ?? open.failure;
+  const error = outage ?? (failure === null ? null : problemText(failure));
+
+  const keyLink = (one: Value): ComponentChild =>
+    h('a', { class: 'key', href: linkTo({ prefix, key: one }) }, h('code', {}, keyText(one)));
+  const turnTo = (pageEnds: readonly Value[]): void => {
+    paging.pageEnds = pageEnds;
+    store.refresh();
   };
+  const onDone = (changed: Value): void => {
+    location.hash = linkTo({ prefix, key: changed });
+    store.refresh();
+  };
+  const { draft } = editor;
+  const hasConditions = view?.listing?.revision !== 0;
   return [
-    filter(state, editor),
-    // The wrappers are always there, so that the form and the list keep their elements and the keyboard focus.
-    h('div', {}, state === null ? null : shortcuts(state)),
+    h(Filter, { prefix: prefix ?? view?.listing?.prefix ?? '', view, editor }),
+    view && shortcuts(view),
     h('div', { role: 'alert' }, error === null ? null : h('p', { class: 'bad' }, error)),
-    h('div', {}, state?.open == null ? null : details(state, state.open, editor)),
-    h('div', {}, keyForm(editor, state, done)),
-    h('div', {}, state === null ? (error === null ? quiet('The keys are loading.') : null) : list(browser, state)),
-    h('div', { id: 'locks' }, state === null ? null : lockSection(state, keyLink)),
-    h('div', { id: 'leases' }, state === null ? null : leaseSection(state, keyLink)),
+    key === null ? null : h(Details, { key: keyId, name: key, open: open.value, view, editor }),
+    draft && h(KeyForm, { key: draft.number, editor, draft, open: open.value, hasConditions, onDone }),
+    view === null && error === null ? quiet('The keys are loading.') : null,
+    view && [
+      list(view.listing, keyLink, turnTo),
+      h('div', { id: 'locks' }, lockSection(view, keyLink)),
+      h('div', { id: 'leases' }, leaseSection(view, keyLink)),
+    ],
   ];
 }
 
-function keyLink(key: Value): ComponentChild {
-  return h('a', { class: 'key', href: linkTo({ ...placeIn(location.hash), key }) }, h('code', {}, keyText(key)));
+/**
+ * Polls while the tab is visible. Unlike a watch, that needs no further right, works under every mechanism, and sees
+ * the renewal of a lease. A failure hides the value, because stale keys must not look current.
+ */
+function useKeyReading<T>(read: ((last: T | null) => Promise<T>) | null, inputs: readonly unknown[]): Reading<T> {
+  // A slow read lengthens the pause, so that a large range does not occupy the node.
+  const pauseMs = (tookMs: number): number => Math.min(10_000, Math.max(1000, 4 * tookMs));
+  const reading = useReading<T>(
+    read && (async (last) => (document.hidden && last ? last : read(last))),
+    inputs,
+    pauseMs,
+  );
+  return reading.failure === null ? reading : { ...reading, value: null };
 }
 
-/** Returns a button that opens the form. */
-function action(label: string, begin: () => void): ComponentChild {
-  const onClick = (): void => {
-    begin();
-    document.querySelector<HTMLElement>('.editor :is(input, textarea, button.plain)')?.focus();
-  };
-  return h('button', { type: 'button', class: 'plain', onClick }, label);
+const action = (label: string, onClick: () => void): ComponentChild =>
+  h('button', { type: 'button', class: 'plain', onClick }, label);
+
+interface FilterProps {
+  readonly prefix: string;
+  readonly view: StoreView | null;
+  readonly editor: KeyEditor;
 }
 
-function filter(state: BrowserState | null, editor: KeyEditor): ComponentChild {
+function Filter({ prefix, view, editor }: FilterProps): ComponentChild {
+  const [typed, setTyped] = useState(prefix);
+  useLayoutEffect(() => setTyped(prefix), [prefix]);
   const submit = (event: Event): void => {
     event.preventDefault();
-    location.hash = linkTo({
-      prefix: new FormData(event.target as HTMLFormElement).get('prefix') as string,
-      key: null,
-    });
+    location.hash = linkTo({ prefix: typed, key: null });
   };
-  const value = placeIn(location.hash).prefix ?? state?.prefix ?? '';
-  const input = { type: 'search', name: 'prefix', defaultValue: value, autocomplete: 'off', spellcheck: false };
+  const onInput = (event: Event): void => setTyped((event.target as HTMLInputElement).value);
+  const input = { type: 'search', name: 'prefix', value: typed, onInput, autocomplete: 'off', spellcheck: false };
   return h(
     'form',
     { id: 'prefix', class: 'filter', role: 'search', onSubmit: submit },
     h('label', {}, 'Prefix ', h('input', input)),
     h('button', {}, 'List keys'),
-    state?.mayDo.write === true ? action('New key', () => editor.begin('write', null, null)) : null,
-    h('output', {}, state?.listing == null ? '' : extent(state.listing)),
+    view?.mayDo.write === true ? action('New key', () => editor.begin('write', null, null)) : null,
+    h('output', {}, view?.listing == null ? '' : extent(view.listing)),
   );
 }
 
 /** Offers the prefixes of a user who may not read all keys. */
-function shortcuts({ readable }: BrowserState): ComponentChild {
+function shortcuts({ readable }: StoreView): ComponentChild {
   if (readable.length === 0 || readable[0] === '') return null;
   const link = (prefix: string): ComponentChild => [
     ' ',
@@ -78,10 +126,14 @@ function extent({ entries, before, total, revision }: Listing): string {
   return `${entries.length === 0 ? 'No keys' : range}${revision === 0 ? '' : ` at revision ${revision}`}`;
 }
 
-function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState): ComponentChild {
+function list(
+  listing: Listing | null,
+  keyLink: (key: Value) => ComponentChild,
+  turnTo: (pageEnds: readonly Value[]) => void,
+): ComponentChild {
   if (listing === null) return quiet('No keys were found that you may list. Enter a prefix.');
-  const { entries, before, total, revision } = listing;
-  if (total === 0) return quiet(prefix === '' ? 'The cluster has no keys.' : 'No key has this prefix.');
+  const { prefix, pageEnds, entries, before, total, revision } = listing;
+  if (total === 0) return quiet(prefix === '' ? 'The cluster has no keys.' : `No key has the prefix "${prefix}".`);
   const row = ({ key, modRevision, version, lease }: Entry): readonly ComponentChild[] => [
     keyLink(key),
     ...(revision === 0 ? [] : [modRevision, version, lease === 0 ? '–' : lease]),
@@ -89,39 +141,55 @@ function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState):
   const heads = ['Key', ...(revision === 0 ? [] : ['>Modified at revision', '>Version', '>Lease'])];
   const isLast = entries.length === 0 || before + entries.length >= total;
   return [
-    table('Keys in byte order', heads, entries.map(row)),
+    table(
+      prefix === '' ? 'Keys in byte order' : `Keys with the prefix "${prefix}", in byte order`,
+      heads,
+      entries.map(row),
+    ),
     h(
       'div',
       { class: 'actions' },
-      h(
-        'button',
-        { disabled: pageEnds.length === 0, onClick: () => browser.turnTo(pageEnds.slice(0, -1)) },
-        'Previous',
-      ),
-      h('button', { disabled: isLast, onClick: () => browser.turnTo([...pageEnds, entries.at(-1)!.key]) }, 'Next'),
+      h('button', { disabled: pageEnds.length === 0, onClick: () => turnTo(pageEnds.slice(0, -1)) }, 'Previous'),
+      h('button', { disabled: isLast, onClick: () => turnTo([...pageEnds, entries.at(-1)!.key]) }, 'Next'),
     ),
   ];
 }
 
-function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey, editor: KeyEditor): ComponentChild {
-  // Writing the text form of a replicated data type would replace the object with plain bytes.
-  const mayWrite = mayDoWithKey.write && entry?.type === undefined;
-  const actions = [
-    mayWrite ? action(entry === null ? 'Create' : 'Edit', () => editor.begin('write', key, entry)) : null,
-    mayDoWithKey.delete && entry !== null ? action('Delete', () => editor.begin('delete', key, entry)) : null,
-  ];
-  const frame = (...children: readonly ComponentChild[]): ComponentChild =>
+interface DetailsProps {
+  readonly name: Value;
+  /** Null while the key has not been read. */
+  readonly open: OpenKey | null;
+  readonly view: StoreView | null;
+  readonly editor: KeyEditor;
+}
+
+/** The open key. Its buttons come from the same reading as its value, so they act on what the user sees. */
+function Details({ name, open, view, editor }: DetailsProps): ComponentChild {
+  const ref = useRef<HTMLElement>(null);
+  useLayoutEffect(() => ref.current?.focus(), []);
+  const actions = ({ entry, mayDo }: OpenKey): ComponentChild =>
     h(
-      'section',
-      { id: 'entry', tabIndex: -1 },
-      h('h2', {}, h('code', {}, keyText(key))),
-      children,
-      editor.draft === null ? h('div', { class: 'actions' }, actions) : null,
+      'div',
+      { class: 'actions' },
+      // Writing the text form of a replicated data type would replace the object with plain bytes.
+      mayDo.write && entry?.type === undefined
+        ? action(entry === null ? 'Create' : 'Edit', () => editor.begin('write', name, entry))
+        : null,
+      mayDo.delete && entry !== null ? action('Delete', () => editor.begin('delete', name, entry)) : null,
     );
-  if (entry === null) return frame(quiet('The key has no value.'));
+  return h(
+    'section',
+    { id: 'entry', tabIndex: -1, ref },
+    h('h2', {}, h('code', {}, keyText(name))),
+    open && (open.entry === null ? quiet('The key has no value.') : contents(open.entry, view)),
+    open && editor.draft === null ? actions(open) : null,
+  );
+}
+
+function contents(entry: Entry, view: StoreView | null): ComponentChild {
   const { value = '', createRevision, modRevision, version, type, siblings = [] } = entry;
   const { length } = bytesOf(value);
-  const lease = leases?.find((one) => one.lease === entry.lease);
+  const lease = view?.leases?.find((one) => one.lease === entry.lease);
   const history = [
     ['Created at revision', createRevision],
     ['Modified at revision', modRevision],
@@ -130,7 +198,7 @@ function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey
   ] as const;
   const shown = (one: Value, label: string): ComponentChild =>
     h('pre', { class: 'value', tabIndex: 0, role: 'region', 'aria-label': label }, h('code', {}, valueText(one)));
-  return frame(
+  return [
     facts([
       ['Size', `${bytes(length)}${typeof value === 'string' ? '' : ', shown in hex'}`],
       ...(type === undefined ? [] : [['Type', type] as const]),
@@ -142,5 +210,5 @@ function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey
       : null,
     siblings.length === 0 ? null : quiet('Concurrent writes have also left these values:'),
     siblings.map((sibling, i) => shown(sibling.value, `Concurrent value ${i + 1}`)),
-  );
+  ];
 }

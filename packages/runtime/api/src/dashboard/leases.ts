@@ -3,8 +3,7 @@ import { quiet, section, table } from '@hypersync/web/components';
 import { ago, figure } from '@hypersync/web/format';
 import { h, type ComponentChild } from 'preact';
 import type { Entry, Value } from '../rest.ts';
-import type { BrowserState } from './key-browser.ts';
-import { SHOWN_LEASES, type Lease, type Lock } from './key-reads.ts';
+import { SHOWN_LEASES, type Lease, type Lock, type StoreView } from './key-reads.ts';
 import { keyText } from './stored-bytes.ts';
 
 /** The most keys in one cell. */
@@ -18,7 +17,7 @@ export function timeLeft({ remainingSeconds, ttlSeconds }: Lease): string {
 }
 
 /** Lists the locks and elections with their holders and waiters. */
-export function lockSection({ locks, leases }: BrowserState, link: Link): ComponentChild {
+export function lockSection({ locks, leases }: StoreView, link: Link): ComponentChild {
   if (locks.length === 0) return null;
   const links = (entries: readonly Entry[]): ComponentChild =>
     keyList(
@@ -40,7 +39,7 @@ export function lockSection({ locks, leases }: BrowserState, link: Link): Compon
 }
 
 /** Lists the oldest leases with their keys. */
-export function leaseSection({ leases, leaseKeys }: BrowserState, link: Link): ComponentChild {
+export function leaseSection({ leases, leaseKeys }: StoreView, link: Link): ComponentChild {
   if (leases === null) return null;
   if (leases.length === 0) return section('Leases', quiet('There are no leases.'));
   const rows = leases

@@ -2,9 +2,9 @@ import { quiet, section, table } from '@hypersync/web/components';
 import { bytes, duration, figure, plural } from '@hypersync/web/format';
 import { h, type ComponentChild } from 'preact';
 import type { MemberHealth, Peer } from '../rest.ts';
-import type { Cluster, FeedState } from './feed.ts';
+import type { FeedState } from './feed.ts';
 import { viewIn } from './health.ts';
-import type { ClusterView } from './status/cluster-view.ts';
+import type { Cluster, ClusterView } from './status/cluster-view.ts';
 import { releaseCell, upgradeSection } from './upgrade.ts';
 
 /** Page with the state of each member, and this node's connections to them. */

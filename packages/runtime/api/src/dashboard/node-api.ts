@@ -1,37 +1,34 @@
 /** @file Calls the REST API of the node that served this page. */
 import { httpRequestOf, type CallArguments, type Problem, type Results } from '../rest.ts';
+import { storedToken } from './session.ts';
 
-const TOKEN_KEY = 'hypersync token';
+/** An error response that is not the node's. */
+class ProxyError extends Error {}
 
-/** A client whose calls all have the same timeout. */
-export class NodeApi {
-  readonly #timeoutMs: number;
-
-  constructor({ timeoutMs }: { readonly timeoutMs: number }) {
-    this.#timeoutMs = timeoutMs;
-  }
-
-  /** @throws The `Problem` of an error response, or the network error. */
-  async call<Id extends keyof Results>(id: Id, ...request: CallArguments<Id>): Promise<Results[Id]> {
+/**
+ * Returns a function that calls an operation with this timeout. That function throws the `Problem` of an error
+ * response, or the network error.
+ */
+export function callerWith(timeoutMs: number) {
+  return async <Id extends keyof Results>(id: Id, ...request: CallArguments<Id>): Promise<Results[Id]> => {
     const { method, path, headers, body } = httpRequestOf(id, ...request);
-    const signal = AbortSignal.timeout(this.#timeoutMs);
-    const response = await fetch(path, { method, headers: { ...headers, ...authorization() }, body, signal });
-    const json: unknown = await response.json();
-    if (response.ok) return json as Results[Id];
-    throw json;
-  }
+    const token = storedToken();
+    // The address is relative, so that the page also works below a reverse proxy's path prefix.
+    const response = await fetch(`.${path}`, {
+      method,
+      headers: token === null ? headers : { ...headers, authorization: `Bearer ${token}` },
+      body,
+      cache: 'no-store',
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    if (response.ok) return (await response.json()) as Results[Id];
+    if (response.headers.get('content-type')?.includes('problem+json') === true) throw await response.json();
+    throw new ProxyError(`A proxy in front of the node answered with the status ${response.status}.`);
+  };
 }
 
-/** Stores the token that every later request sends, until the tab is closed. */
-export function storeToken(token: string): void {
-  sessionStorage.setItem(TOKEN_KEY, token);
-}
-
-/** Returns the header with the user's token, or no header if the user has not signed in. */
-export function authorization(): Readonly<Record<string, string>> {
-  const token = sessionStorage.getItem(TOKEN_KEY);
-  return token === null ? {} : { authorization: `Bearer ${token}` };
-}
+/** Calls an operation that the node answers by itself, without the other members. */
+export const callNode = callerWith(3000);
 
 /** Whether a call has thrown the node's error response, as opposed to a network error. */
 export function isProblem(thrown: unknown): thrown is Problem {
@@ -40,5 +37,6 @@ export function isProblem(thrown: unknown): thrown is Problem {
 
 /** Describes what a call has thrown. */
 export function problemText(thrown: unknown): string {
-  return isProblem(thrown) ? `${thrown.code}: ${thrown.detail}` : 'The node did not respond.';
+  if (isProblem(thrown)) return `${thrown.code}: ${thrown.detail}`;
+  return thrown instanceof ProxyError ? thrown.message : 'The node did not respond.';
 }

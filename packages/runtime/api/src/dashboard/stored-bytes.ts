@@ -22,9 +22,26 @@ export function base64UrlOf(value: Value): string {
   return base64Of(bytesOf(value)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** Whether a text field can hold a value. It would change carriage returns, and hide other control characters. */
-export function isPlainText(value: Value): value is string {
-  return typeof value === 'string' && !/[^\P{Cc}\t\n]/u.test(value);
+/** A value in the form in which a text area can hold it. A text area knows only LF, and hides control characters. */
+export interface Typed {
+  readonly text: string;
+  readonly isBase64: boolean;
+  /** Whether each line feed of the text stands for CRLF. */
+  readonly isCrlf: boolean;
+}
+
+/** Returns the most readable form of a value from which `valueOf` restores every byte. */
+export function typedOf(value: Value): Typed {
+  if (typeof value === 'string') {
+    const typed = { text: value.replaceAll('\r\n', '\n'), isBase64: false, isCrlf: value.includes('\r') };
+    if (!/[^\P{Cc}\t\n]/u.test(typed.text) && valueOf(typed) === value) return typed;
+  }
+  return { text: base64Of(bytesOf(value)), isBase64: true, isCrlf: false };
+}
+
+export function valueOf({ text, isBase64, isCrlf }: Typed): Value {
+  if (isBase64) return { base64: text.replaceAll(/\s/g, '') };
+  return isCrlf ? text.replaceAll('\n', '\r\n') : text;
 }
 
 /** Shows a key on one line. In a key that is not UTF-8, bytes other than printable ASCII appear as `\xNN`. */

@@ -1,6 +1,6 @@
 import { quiet, section } from '@hypersync/web/components';
 import { h, type ComponentChild } from 'preact';
-import type { Cluster } from './feed.ts';
+import type { Cluster } from './status/cluster-view.ts';
 import { activeUpgrade, describeUpgrade } from './status/upgrade-texts.ts';
 
 /** The upgrade in progress, or else the last one. */
