@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { accessibilityProblems, launchChromium } from '../../../runtime/web/test/chromium.ts';
+import { BROWSERS } from '../../../runtime/web/test/browsers.ts';
+import { accessibilityProblems } from '../../../runtime/web/test/chromium.ts';
+import { startSubPaths } from '../../../runtime/web/test/sub-path.ts';
 import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
 import type { Heartbeat } from '../src/protocol/messages.ts';
@@ -25,9 +27,9 @@ const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({
   ...more,
 });
 
-describe('the federation view', () => {
+describe.each(BROWSERS)('the federation view in $name', ({ launch }) => {
   let browser: Browser;
-  beforeAll(async () => void (browser = await launchChromium()));
+  beforeAll(async () => void (browser = await launch()));
   afterAll(() => browser.close());
 
   /** Starts a forge on a clock that the test advances, and opens its view. */
@@ -36,7 +38,7 @@ describe('the federation view', () => {
     let skippedMs = 0;
     const clock = { now: () => Date.now() + skippedMs };
     const seals = new Seals(['a-seal-for-the-view-test']);
-    const forge = await startForge({ host: '127.0.0.1', port: 0, dataDir, seals, clock });
+    let forge = await startForge({ host: '127.0.0.1', port: 0, dataDir, seals, clock });
     const client = new ForgeClient({ address: forge.url, seals, clock });
     const context = await browser.newContext(options);
     onTestFinished(async () => {
@@ -52,7 +54,12 @@ describe('the federation view', () => {
     await page.goto(forge.url);
     const elect = async (nodeId: string, more: Partial<Heartbeat> = {}) =>
       (await client.report({ ...beat(nodeId, more), leader: nodeId })).leader.term;
-    return { page, faults, forge, client, elect, skip: (ms: number) => (skippedMs += ms) };
+    const restart = async (whileDown: () => Promise<void>) => {
+      await forge.close();
+      await whileDown();
+      forge = await startForge({ host: '127.0.0.1', port: forge.port, dataDir, seals, clock });
+    };
+    return { page, faults, forge, client, elect, restart, skip: (ms: number) => (skippedMs += ms) };
   }
 
   const headline = (page: Page) => expect.poll(() => page.textContent('.headline'));
@@ -80,6 +87,35 @@ describe('the federation view', () => {
       'Node "web-1" became the leader.',
     ]);
     expect(faults).toEqual([]);
+  });
+
+  it('shows a silent leader as such, also after a restart of the forge, and ends its band', async () => {
+    const { page, client, elect, restart, skip } = await open();
+    await client.heartbeat(beat('web-2', { staleAfterMs: 1000 }));
+    await elect('web-1');
+    skip(60_000);
+    await headline(page).toBe('The leader "web-1" has not been heard for 1 min.');
+    expect(Number(await page.getAttribute('.timeline rect', 'width'))).toBeLessThan(500);
+    await restart(() => headline(page).toBe('The forge does not respond.'));
+    await headline(page).toBe('The leader "web-1" has not been heard since the forge started.');
+    const cells = (nodeId: string) => page.locator(`tr:has(th:has-text("${nodeId}")) td`).allTextContents();
+    expect((await cells('web-1')).slice(0, 3)).toEqual(['not heard since the forge started', '–', '1 min ago']);
+    expect(await cells('web-2')).toContain('stale');
+    skip(300_001);
+    await headline(page).toBe('No node leads.');
+    expect(Number(await page.getAttribute('.timeline rect', 'width'))).toBeLessThan(500);
+  });
+
+  it('works below a path of nginx, where it tells a refusal from an outage', async () => {
+    const { page, forge, elect } = await open();
+    await elect('web-1');
+    await using nginx = await startSubPaths({ forge: forge.url });
+    await page.goto(`${nginx.url}/forge/`);
+    await headline(page).toBe('Node "web-1" leads.');
+    await page.setExtraHTTPHeaders({ 'x-forwarded-for': '192.0.2.1' });
+    await headline(page).toBe('This forge does not show its status.');
+    await forge.close();
+    await headline(page).toBe('The forge does not respond.');
   });
 
   it.each([
@@ -111,6 +147,9 @@ describe('the federation view', () => {
     await headline(page).toBe('Node "test-1" leads.');
     expect(await page.textContent('main')).toContain(address);
     expect(await page.locator('img').count()).toBe(0);
+    await page.evaluate(`location.hash = '#/stagin'`);
+    await headline(page).toBe('The forge knows no environment "stagin".');
+    expect(await page.locator('main table').count()).toBe(0);
   });
 
   it('shows engines, containers and deploys as text, and marks the containers of a dead engine', async () => {
@@ -129,15 +168,5 @@ describe('the federation view', () => {
     await reason(page).toBe('One node has no working container engine.');
     expect(await accessibilityProblems(page)).toEqual([]);
     expect(faults).toEqual([]);
-  });
-
-  it('never shows old data as current', async () => {
-    const { page, elect } = await open();
-    await elect('web-1');
-    await page.waitForSelector('header.healthy');
-    await page.context().setOffline(true);
-    await headline(page).toBe('The forge does not respond.');
-    await page.context().setOffline(false);
-    await page.waitForSelector('header.healthy');
   });
 });

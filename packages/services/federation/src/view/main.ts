@@ -1,6 +1,8 @@
 import type { Health } from '@hypersync/web/health';
 import { Layout } from '@hypersync/web/layout';
+import { useReading } from '@hypersync/web/reading';
 import { h, render, type ComponentChild } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { EnvironmentStatus, FederationStatus } from '../protocol/messages.ts';
 import { environmentPage } from './environment.ts';
 import { summarize } from './summary.ts';
@@ -24,46 +26,48 @@ const NO_AGENTS: Health = {
   reason: 'Start hypersync federation agent with FORGE_DOMINION_ROOT set to the address of this forge.',
 };
 
-const root = document.querySelector('#app')!;
-let status: FederationStatus | null = null;
-/** Why `status` is not current, if it is not. */
-let failure: Health | null = { state: 'unknown', headline: 'The forge has not responded yet.', reason: '' };
+/** What the forge answers instead of its status. */
+class Refusal extends Error {
+  readonly health: Health;
 
-async function poll(): Promise<void> {
-  try {
-    // The address is relative, so that the page also works below a reverse proxy's path prefix.
-    const response = await fetch('federation/status', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
-    if (response.ok) status = (await response.json()) as FederationStatus;
-    failure = response.ok ? null : await describeRefusal(response);
-  } catch {
-    // Whatever has failed, the banner says that the page may be out of date, and the next poll tries again.
-    failure = SILENT;
+  constructor(health: Health) {
+    super(health.headline);
+    this.health = health;
   }
-  draw();
-  setTimeout(() => void poll(), POLL_MS);
 }
 
-/** @throws If the response is not the forge's, such as a proxy's error page. */
-async function describeRefusal(response: Response): Promise<Health> {
-  if (response.status === 401) return REFUSED;
-  const { code, detail } = (await response.json()) as { readonly code?: string; readonly detail?: string };
-  if (code === undefined) return SILENT;
-  return { ...SILENT, headline: 'The forge reports an error.', reason: `${code}: ${detail} ${SILENT.reason}` };
+async function readStatus(): Promise<FederationStatus> {
+  // The address is relative, so that the page also works below a reverse proxy's path prefix.
+  const response = await fetch('federation/status', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (response.ok) return (await response.json()) as FederationStatus;
+  if (response.headers.get('content-type')?.includes('problem+json') !== true) throw new Refusal(SILENT);
+  if (response.status === 401) throw new Refusal(REFUSED);
+  const { code, detail } = (await response.json()) as { readonly code: string; readonly detail: string };
+  throw new Refusal({ ...SILENT, headline: 'The forge reports an error.', reason: `${code}: ${detail}` });
 }
 
-function draw(): void {
+function View(): ComponentChild {
+  const { value: status, failure } = useReading(readStatus, [], () => POLL_MS);
+  const [fragment, setFragment] = useState(location.hash);
+  useLayoutEffect(() => addEventListener('hashchange', () => setFragment(location.hash)), []);
+  const wanted = fragment.replace(/^#\/?/, '');
   const environments = status?.environments ?? [];
-  const wanted = location.hash.replace(/^#\/?/, '');
   const shown = environments.find(({ environment }) => wanted === '' || environment === wanted);
-  const unknown: Health = { state: 'unknown', headline: `The forge knows no environment "${wanted}".`, reason: '' };
+  const assess = (): Health => {
+    if (failure !== null) return failure instanceof Refusal ? failure.health : SILENT;
+    if (shown !== undefined) return summarize(shown);
+    if (status === null) return { state: 'unknown', headline: 'The forge has not responded yet.', reason: '' };
+    if (wanted === '') return NO_AGENTS;
+    return { state: 'unknown', headline: `The forge knows no environment "${wanted}".`, reason: '' };
+  };
   const frame = {
     title: shown?.environment ?? 'Federation',
     source: 'federation',
-    health: failure ?? (shown === undefined ? (wanted === '' ? NO_AGENTS : unknown) : summarize(shown)),
+    health: assess(),
     asOf: status?.now ?? null,
     navigation: navigation(environments, shown),
   };
-  render(h(Layout, frame, status && shown && environmentPage(shown, status)), root);
+  return h(Layout, frame, status && shown && environmentPage(shown, status));
 }
 
 /** Lists the environments, and marks those that need attention. */
@@ -76,5 +80,4 @@ function navigation(environments: readonly EnvironmentStatus[], shown: Environme
   return h('nav', { 'aria-label': 'Environments' }, h('ul', {}, environments.map(item)));
 }
 
-addEventListener('hashchange', draw);
-void poll();
+render(h(View, {}), document.querySelector('#app')!);
