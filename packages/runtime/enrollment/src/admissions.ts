@@ -1,13 +1,20 @@
 /** @file Takes a host from its invitation to membership. */
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { ClusterDescription } from '@hypersync/base/enrollment';
-import { caChangeOf } from './ca-change.ts';
+import type { KeyRecord } from '@hypersync/base/key-records';
 import type { Caller, IssuerDeps } from './deps.ts';
-import { checkUnique, memberToReplace, predecessorOf, requireOpenPorts } from './eligibility.ts';
+import {
+  checkUnique,
+  memberToReplace,
+  predecessorOf,
+  requireOpenPorts,
+  requireTrust,
+  requireTrustOfUnnamed,
+} from './eligibility.ts';
 import type { Use } from './folder.ts';
 import { readHostSettings, shareableSettings } from './host-settings.ts';
 import { checkOpen, checkTicket, findInvitation } from './invitations.ts';
-import { digestOf, listIssued, revokeKeys } from './issued.ts';
+import { authorityId, digestOf, listIssued, revokeKeys } from './issued.ts';
 import type {
   AdmitRequest,
   EnrollRequest,
@@ -59,7 +66,9 @@ export class Admissions {
     checkTicket(folder, ticket, completed(), clock.now());
     const view = registry.isFounded ? await registry.refresh() : null;
     checkTicket(folder, ticket, completed(), clock.now());
-    const replaces = memberToReplace(this.#deps, ticket.id, view)?.id;
+    const replaced = memberToReplace(this.#deps, ticket.id, view);
+    await requireTrustOfUnnamed(this.#deps, replaced);
+    const replaces = replaced?.id;
     const peers = view?.members.filter(({ id }) => view.up.includes(id) && id !== replaces) ?? registry.state.founders;
     const contacts = view === null ? [] : registry.contactsIn(view).filter(({ id }) => id !== replaces);
     // The size is checked early only if all members are up. Otherwise the host may replace a member, which only its
@@ -91,6 +100,7 @@ export class Admissions {
       ...(predecessor !== undefined && { predecessor }),
     };
     checkUnique(this.#deps, use);
+    requireTrust(this.#deps, predecessor);
     if (view !== null && predecessor === undefined)
       await cluster.checkSize(registry.contactsIn(view), view.members.length + 1);
     if (!isLocal) await requireOpenPorts(address);
@@ -142,6 +152,7 @@ export class Admissions {
     const use = this.#requirePending(publicKey);
     if (mustWait()) return wait;
     checkUnique(this.#deps, use);
+    requireTrust(this.#deps, use.predecessor);
     const sha256 = digestOf(readPublicKey(tlsKey));
     if (listIssued(folder).some((key) => (key.sha256 === sha256) !== (key.signingKey === publicKey)))
       throw new HyperSyncError(codes.enrollmentRefused, 'A joining host needs one TLS key that nobody else has had.', {
@@ -235,31 +246,30 @@ export class Admissions {
     try {
       const own = listIssued(folder).filter(({ signingKey }) => signingKey === member.publicKey);
       const keys = own.map((key) => ({ ...key, invitation, multisigKey }));
-      await registry.add({ member, keys, onProgress }, () =>
-        checkUnique(this.#deps, this.#requirePending(member.publicKey)),
-      );
+      await registry.add({ member, keys, onProgress }, () => {
+        checkUnique(this.#deps, this.#requirePending(member.publicKey));
+        requireTrust(this.#deps, use.predecessor);
+        this.#requireCurrentCa(own);
+      });
       this.#turn = null;
       log('issuer.admitted', `Node "${member.id}" has joined the cluster.`);
     } catch (thrown) {
-      const error = this.#explain(errorFrom(thrown), member);
+      const error = errorFrom(thrown);
       this.#turn = { kind: 'failed', publicKey: member.publicKey, error };
       log('issuer.not-admitted', `Node "${member.id}" could not join. ${error.code}: ${error.message}`);
     }
   }
 
-  /**
-   * Adds a likely cause to a failed admission: without the old CA's key, a new host can connect only to the members
-   * that trust the new CA.
-   */
-  #explain(error: HyperSyncError, { id }: Member): HyperSyncError {
+  /** The change of the CA may have ended, and retired the CA of a host's certificate, while its node started. */
+  #requireCurrentCa(keys: readonly KeyRecord[]): void {
     const { folder, signer } = this.#deps;
-    const untrusting = caChangeOf(folder).untrusting.filter((other) => other !== id);
-    if (untrusting.length === 0 || signer.previous !== null) return error;
-    return new HyperSyncError(
-      error.code,
-      `These members do not trust the new CA yet: ${untrusting.join(', ')}. ${error.message}`,
+    const trusted = [signer.certificate, ...folder.readPrevious()].map(authorityId);
+    if (keys.every(({ authority }) => authority === '' || trusted.includes(authority))) return;
+    throw new HyperSyncError(
+      codes.enrollmentRefused,
+      "The CA of this host's certificate was retired during the join.",
       {
-        hint: "Take the steps that sudo hypersync issuer status prints on the issuer's host, and repeat this command.",
+        hint: "Run sudo hypersync invite on the issuer's host, and join with the new invitation.",
       },
     );
   }

@@ -1,11 +1,13 @@
-/** @file Decides whether a host may take a name and an address, and which member it then replaces. */
+/** @file Decides whether a host may join with its name and address, and which member it then replaces. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { authorityHash } from '@hypersync/base/enrollment';
 import { isClientKey } from '@hypersync/base/key-records';
+import { caChangeOf } from './ca-change.ts';
 import type { FullView } from './cluster-access.ts';
 import type { IssuerDeps } from './deps.ts';
 import type { Use } from './folder.ts';
 import { findInvitation } from './invitations.ts';
-import { isLive, isHostRevoked, listIssued } from './issued.ts';
+import { authorityId, isLive, isHostRevoked, listIssued } from './issued.ts';
 import { apiAddressOf, probe } from './ports.ts';
 import { ISSUER_NAME, type Member } from './protocol.ts';
 
@@ -78,6 +80,46 @@ export function checkUnique({ folder, registry, clock }: IssuerDeps, { member, p
   // rules.
   if (id === ISSUER_NAME || keys.some((key) => key.name === id && isClientKey(key) && isLive(key, clock.now())))
     throw refusal(`The name "${id}" belongs to a client.`, 'Pass another --name.');
+}
+
+/** Returns the members that would refuse a new host's certificate, because it is from a CA that they do not trust. */
+function distrustingMembers({ folder, registry, signer }: IssuerDeps): readonly Member[] {
+  const { untrusting } = caChangeOf(folder);
+  if (untrusting.length === 0 || (signer.trustedFor('member') ?? signer.authority) !== signer.authority) return [];
+  // A host that has just joined has not reported its CAs yet, but it got the new CA along with its certificate.
+  const newest = authorityId(signer.certificate);
+  const certified = listIssued(folder).filter(({ authority, issued }) => authority === newest && issued > 0);
+  return registry.state.members.filter(
+    ({ id, publicKey }) => untrusting.includes(id) && !certified.some(({ signingKey }) => signingKey === publicKey),
+  );
+}
+
+/**
+ * Checks that every member would accept a new host's certificate. A member that is down counts, because it would come
+ * back unable to connect to that host.
+ * @param predecessor The signing key of the member that the host replaces.
+ * @throws HS-2905 otherwise.
+ */
+export function requireTrust(deps: IssuerDeps, predecessor: string | undefined): void {
+  const names = distrustingMembers(deps).flatMap(({ id, publicKey }) => (publicKey === predecessor ? [] : `"${id}"`));
+  if (names.length === 0) return;
+  const { address } = deps.folder.readSettings();
+  const caHash = authorityHash(deps.folder.readAuthority().certificate);
+  throw refusal(
+    `These members do not trust the new CA yet, so they could not connect to this host: ${names.join(', ')}.`,
+    `On each, run sudo hypersync issuer use ${address} --ca-hash ${caHash}, and then repeat this command. If such a host is lost, first run sudo hypersync members remove NAME on a member. The last of them can be replaced instead, with sudo hypersync invite --replace NAME.`,
+  );
+}
+
+/**
+ * Like {@link requireTrust}, for a host that has not given its name yet. Unless its invitation names a member, it may
+ * turn out to be the reinstalled host of one whose node is not running.
+ */
+export async function requireTrustOfUnnamed(deps: IssuerDeps, replaced: Member | undefined): Promise<void> {
+  const [only, ...others] = replaced === undefined ? distrustingMembers(deps) : [];
+  const isAlone = only !== undefined && others.length === 0 && only.address !== '';
+  if (isAlone && (await probe(only.address)).kind !== 'open') return;
+  requireTrust(deps, replaced?.publicKey);
 }
 
 /** Throws unless the issuer can connect to a host's peer port and API port. */

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { systemRandom } from '@hypersync/base';
 import { DESCRIPTION, IssuerClient } from '@hypersync/base/enrollment';
-import { expect, it } from 'vitest';
+import { certificatesIn } from '@hypersync/network/issuing';
+import { describe, expect, it } from 'vitest';
 import { caChangeOf, dependentClients, Signer } from '../src/index.ts';
 import { DAY, Fixture, NEVER, type TestHost } from './fixture.ts';
 
@@ -117,4 +118,96 @@ it('after the CA has expired, members and clients get certificates from a new on
     await holder.renew();
     expect(new X509Certificate(holder.certificate).validToDate.getTime()).toBeGreaterThan(fixture.now + 364 * DAY);
   }
+});
+
+describe('a join during a change of the CA', () => {
+  const refusalFor = (names: string) => ({
+    code: 'HS-2905',
+    message: expect.stringContaining(`connect to this host: ${names}.`),
+    hint: expect.stringMatching(/issuer use 127\S+ --ca-hash \S+[^]*members remove/),
+  });
+
+  function connects(one: TestHost, other: TestHost): boolean {
+    const accepts = ({ authorities }: TestHost, { certificate }: TestHost) =>
+      certificatesIn(authorities).some((ca) => new X509Certificate(certificate).verify(ca.publicKey));
+    return accepts(one, other) && accepts(other, one);
+  }
+
+  it.for([false, true])('connects the host to every member in each phase; key lost: %s', async (losesKey) => {
+    const { fixture, a, b, phase } = await startChange({ losesKey });
+    const hosts = [a, b];
+    const joinIn = async (expected: string) => {
+      expect(phase()).toBe(expected);
+      const host = await fixture.joined(expected);
+      expect(hosts.filter((other) => !connects(host, other))).toEqual([]);
+      hosts.push(host);
+      await host.renew();
+    };
+    await a.renew();
+    await a.renew();
+    if (!losesKey) await joinIn('trusting');
+    await renewAll(b);
+    await joinIn('clients');
+    fixture.folder.finishChange();
+    await joinIn('members');
+    await renewAll(...hosts);
+    await joinIn('complete');
+  });
+
+  it.for([false, true])(
+    'is refused while a member does not trust the only CA that can sign; down: %s',
+    async (isDown) => {
+      const { fixture, a, b } = await startChange({ losesKey: true });
+      await renewAll(a);
+      fixture.lost = isDown ? ['b'] : [];
+      const [c, invitation, { epoch }] = [await fixture.host('c'), fixture.invite(), fixture];
+      await expect(fixture.describe(invitation)).rejects.toMatchObject(refusalFor('"b"'));
+      await expect(c.enroll(invitation)).rejects.toMatchObject(refusalFor('"b"'));
+      expect([fixture.epoch, fixture.folder.readState().uses]).toEqual([epoch, []]);
+
+      await renewAll(b);
+      await c.enroll(invitation);
+      await c.place();
+      await c.admit();
+      // The next host need not wait for the first report of "c".
+      expect(connects(await fixture.joined('d'), c)).toBe(true);
+    },
+  );
+
+  it('exempts only the member that the host replaces', async () => {
+    const { fixture, a, b } = await startChange({ losesKey: true });
+    fixture.lost = ['b'];
+    const [successor, invitation] = [await fixture.host('b'), fixture.invite(1, b.member)];
+    await expect(fixture.describe(invitation)).rejects.toMatchObject(refusalFor('"a"'));
+    await expect(successor.enroll(invitation)).rejects.toMatchObject(refusalFor('"a"'));
+    await renewAll(a);
+    await fixture.describe(invitation);
+    await successor.enroll(invitation);
+    await successor.place();
+    await successor.admit();
+    expect(connects(successor, a)).toBe(true);
+  });
+
+  it('is refused if a member loses its trust after the host has enrolled', async () => {
+    const { fixture, a, b } = await startChange({ losesKey: true });
+    const [c, oldCa] = [await fixture.host('c'), b.authorities];
+    await renewAll(a, b);
+    await c.enroll(fixture.invite());
+    await c.place();
+    b.authorities = oldCa;
+    await b.renew();
+    await expect(c.admit()).rejects.toMatchObject(refusalFor('"b"'));
+    await expect(c.place()).rejects.toMatchObject(refusalFor('"b"'));
+  });
+
+  it("is refused if the CA of the host's certificate is retired before the admission", async () => {
+    const { fixture, a, b } = await startChange();
+    const c = await fixture.host('c');
+    await c.enroll(fixture.invite());
+    await c.place();
+    await renewAll(a, b);
+    fixture.folder.finishChange();
+    await renewAll(a, b);
+    await expect(c.admit()).rejects.toThrow('was retired');
+  });
 });
