@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { KEY_RECORD, type KeyRecord } from '@hypersync/base/key-records';
-import { count, list, record, text } from '@hypersync/base/shape';
+import { count, flag, list, optional, record, text } from '@hypersync/base/shape';
 import type { RevokedKey } from '@hypersync/host';
 import type { Remote } from './remote.ts';
 
@@ -9,11 +9,14 @@ export interface CredentialRecord {
   readonly keys: readonly KeyRecord[];
   /** The revocations in the security settings, which need not be of recorded keys. */
   readonly revoked: readonly RevokedKey[];
+  /** Whether `keys` may lack valid clients. Nodes of release 0.5.0 do not say. */
+  readonly isFull?: boolean | undefined;
 }
 
 const RECORD = record<CredentialRecord>({
   keys: list(KEY_RECORD),
   revoked: list(record<RevokedKey>({ name: text, sha256: text, expires: count })),
+  isFull: optional(flag),
 });
 
 /** Asks a node for the record. The response is validated, because the issuer stores what a member reports. */

@@ -14,6 +14,8 @@ export interface ClusterView {
   readonly hasQuorum?: boolean;
   /** The cluster's key records. */
   readonly keys?: readonly KeyRecord[];
+  /** Whether those records are out of room. A further valid client then displaces the one that expires first. */
+  readonly isFull?: boolean;
   /** The revocations in the security settings. */
   readonly revoked?: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
 }

@@ -1,6 +1,6 @@
 /** @file The directory of an issuer. It is flat, so that root never follows a link that the service could plant. */
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, readUserText, type Clock, type Random } from '@hypersync/base';
 import { count, flag, list, nullable, optional, record, text, type Shape } from '@hypersync/base/shape';
@@ -74,9 +74,20 @@ interface NewIssuer extends Pick<IssuerState, 'mechanism' | 'expect' | 'members'
 /** The name of the file that exists once the operator has agreed to retire the old CA. */
 const FINISHING = 'finishing';
 
+/** The content of a file, and the time of its last change. */
+interface Parsed<T> {
+  readonly changed: number;
+  readonly value: T;
+}
+
+/** File times can be coarse, so a file that is younger than this may change again and keep its time. */
+const SETTLING_MS = 2000;
+
 /** Reads and writes the files of an issuer: its CAs, settings and state. */
 export class IssuerFolder {
   readonly path: string;
+  /** The files that `readAll` has parsed, by kind and name. */
+  readonly #parsed = new Map<string, ReadonlyMap<string, Parsed<unknown>>>();
 
   constructor(path: string) {
     this.path = path;
@@ -202,10 +213,25 @@ export class IssuerFolder {
     for (const name of ['previous-ca.key', 'previous-ca.crt', FINISHING]) rmSync(this.file(name), { force: true });
   }
 
-  /** Reads the files `<kind>-<id>.json`. */
+  /**
+   * Reads the files `<kind>-<id>.json`. There is one for each client, and every request needs them several times, so
+   * only those that have changed are parsed again.
+   */
   readAll<T>(kind: string, shape: Shape<T>): readonly T[] {
     const names = readdirSync(this.path).filter((name) => name.startsWith(`${kind}-`) && name.endsWith('.json'));
-    return names.flatMap((name) => readRecord(this.file(name), shape) ?? []);
+    const before = this.#parsed.get(kind) as ReadonlyMap<string, Parsed<T>> | undefined;
+    const after = new Map<string, Parsed<T>>();
+    this.#parsed.set(kind, after);
+    const settled = Date.now() - SETTLING_MS;
+    return names.flatMap((name) => {
+      const path = `${this.path}/${name}`;
+      const changed = statSync(path, { throwIfNoEntry: false })?.ctimeMs;
+      if (changed === undefined) return [];
+      const known = before?.get(name);
+      const value = known?.changed === changed ? known.value : readRecord(path, shape);
+      if (value !== null && changed < settled) after.set(name, { changed, value });
+      return value ?? [];
+    });
   }
 
   /** Returns the private key of a CA if the directory has it. A damaged key counts as lost. */

@@ -243,11 +243,17 @@ export const RENEW_ANSWER = record<RenewAnswer>({
 export interface SyncAnswer {
   /** The digests of the keys that the cluster has recorded; null if no member answers. */
   readonly recorded: readonly string[] | null;
+  /** Whether that record may lack valid clients. */
+  readonly isFull?: boolean | undefined;
   /** The members that have answered. */
   readonly up: readonly string[];
 }
 
-export const SYNC_ANSWER = record<SyncAnswer>({ recorded: nullable(list(text)), up: list(text) });
+export const SYNC_ANSWER = record<SyncAnswer>({
+  recorded: nullable(list(text)),
+  isFull: optional(flag),
+  up: list(text),
+});
 
 /** The shape of a message without fields. */
 export const ANYTHING = record<object>({});

@@ -221,6 +221,7 @@ export class Registry {
     const view = {
       hasQuorum: true,
       keys: [],
+      isFull: false,
       revoked: [],
       ...(await this.#deps.cluster.view(this.contactsOf(trusted))),
     };

@@ -136,7 +136,7 @@ function addRoutes(
     if (verifyEnvelope('/v1/sync', body, ANYTHING, 'tls').publicKey !== digestOf(deps.signer.certificate.publicKey))
       throw malformed();
     const view = deps.registry.isFounded ? await deps.registry.sync() : null;
-    return { recorded: view?.keys.map(({ sha256 }) => sha256) ?? null, up: view?.up ?? [] };
+    return { recorded: view?.keys.map(({ sha256 }) => sha256) ?? null, isFull: view?.isFull, up: view?.up ?? [] };
   });
 
   app.setErrorHandler((thrown: { statusCode?: number }, _request, reply) => {

@@ -5,8 +5,11 @@
 import { EXPIRY_GRACE_MS, isClientKey, type KeyRecord } from '@hypersync/base/key-records';
 import type { FullView } from './cluster-access.ts';
 
+/** The most valid clients that one request adds. It is more than the cluster's record can hold. */
+const MAX_NEW_CLIENTS = 1000;
+
 /**
- * Returns the records that the cluster lacks.
+ * Returns the records that the cluster lacks and would keep.
  * @param joining The signing keys of the hosts that may still become members.
  */
 export function unrecordedKeys(
@@ -27,20 +30,43 @@ export function unrecordedKeys(
   const relevant = decided.filter((key) => isMember(key) || key.expires + EXPIRY_GRACE_MS > now);
 
   const recorded = new Map(view.keys.map((key) => [key.sha256, key]));
-  const changed = relevant.filter((key) => needsRecording(key, recorded.get(key.sha256)));
+  const wouldKeep = keptBy(
+    view,
+    relevant.filter(({ sha256 }) => !recorded.has(sha256)),
+  );
+  const changed = relevant.filter((key) => {
+    const known = recorded.get(key.sha256);
+    return known === undefined ? wouldKeep(key) : needsRecording(key, known);
+  });
   // A member's certificate renewal starts no epoch by itself. It is recorded along with other changes, because the
   // record must name the member's CA before the former CA is retired.
   const isRenewed = (key: KeyRecord): boolean =>
-    key.role === 'member' && !changed.includes(key) && key.issued > recorded.get(key.sha256)!.issued;
+    key.role === 'member' && !changed.includes(key) && key.issued > (recorded.get(key.sha256) ?? key).issued;
   return changed.length === 0 ? [] : [...changed, ...relevant.filter(isRenewed)];
+}
+
+const isValidClient = (key: KeyRecord): boolean => isClientKey(key) && !key.isRevoked;
+
+/**
+ * Returns a test of whether the cluster would keep one of the records that it lacks. Sending the others would make
+ * every request grow with the number of clients. A revocation of a key that would otherwise work always passes.
+ */
+function keptBy({ keys, isFull }: FullView, lacking: readonly KeyRecord[]): (key: KeyRecord) => boolean {
+  const earliest = isFull ? Math.min(...keys.filter(isValidClient).map(({ expires }) => expires)) : 0;
+  const candidates = lacking.filter((key) => isValidClient(key) && key.expires > earliest);
+  const clients = new Set(candidates.sort((a, b) => b.expires - a.expires).slice(0, MAX_NEW_CLIENTS));
+  const retired = keys.filter(({ role }) => role === 'authority').map(({ authority }) => authority);
+  const isSpent = ({ role, isRevoked, authority }: KeyRecord): boolean =>
+    role === 'member' && isRevoked === true && retired.includes(authority);
+  return (key) => (isValidClient(key) ? clients.has(key) : !(isFull && isSpent(key)));
 }
 
 /**
  * Whether a record is worth a new epoch. An early certificate renewal is not, so that a client cannot start one epoch
  * after another.
  */
-function needsRecording(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
-  if (recorded === undefined || key.isRevoked !== recorded.isRevoked) return true;
+function needsRecording(key: KeyRecord, recorded: KeyRecord): boolean {
+  if (key.isRevoked !== recorded.isRevoked) return true;
   if (key.role === 'issuer') return key.issued > recorded.issued;
   if (!isClientKey(key) || key.issued <= recorded.issued) return false;
   const wasDue = recorded.issued === 0 || 3 * (key.issued - recorded.issued) >= recorded.expires - recorded.issued;

@@ -96,7 +96,7 @@ it('a revoked host cannot mislead the issuer by claiming a later epoch', async (
   const { members } = fixture;
   const viewWith = (epoch: number, isRevoked: (name: string) => boolean) => {
     const keys = fixture.keys.map((key) => ({ ...key, isRevoked: isRevoked(key.name) || undefined }));
-    return { epoch, mechanism: 'raft', members, hasQuorum: true, keys, revoked: [] };
+    return { epoch, mechanism: 'raft', members, hasQuorum: true, keys, isFull: false, revoked: [] };
   };
   const [honest, forged] = [viewWith(5, (name) => name === 'c'), viewWith(99, (name) => name !== 'c')];
   const reports = members.map((member) => ({ member, answer: member.id === 'c' ? forged : honest }));

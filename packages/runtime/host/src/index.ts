@@ -143,7 +143,7 @@ export {
   type RevokedKey,
   type SecuritySettings,
 } from './epoch/security-settings.ts';
-export { keyRecordsOf, memberKeysOf, revokedKeysOf, withCredentials } from './epoch/credentials.ts';
+export { isKeyRecordFull, keyRecordsOf, memberKeysOf, revokedKeysOf, withCredentials } from './epoch/credentials.ts';
 export * from './security/api.ts';
 export { repeatForPeers } from './primitives/repeat-interval.ts';
 export { describeSettings, SettingsComparison, type SettingsSummary } from './security/comparison.ts';

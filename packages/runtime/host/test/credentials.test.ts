@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import { expect, it } from 'vitest';
-import { memberKeysOf, revokedKeysOf, withCredentials } from '../src/epoch/credentials.ts';
+import { isKeyRecordFull, memberKeysOf, revokedKeysOf, withCredentials } from '../src/epoch/credentials.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../src/epoch/epoch.ts';
 
 const NOW = Date.UTC(2030, 0);
@@ -62,4 +62,10 @@ it('a full record drops expired keys first, then valid clients, and never a memb
   );
   expect([revokedIn(full).length, memberKeysOf(full, 'a').length]).toEqual([500, 1]);
   expect(() => withCredentials(bare, full, many(500, 'more', { isRevoked: true }))).toThrow('do not fit');
+});
+
+it('a record is full once it may have dropped a valid client, and not because of expired keys', () => {
+  const isFullWith = (keys: readonly KeyRecord[]) => isKeyRecordFull(withCredentials(bare, first, keys));
+  const expired = many(1000, 'expired', { issued: 0, expires: NOW - YEAR });
+  expect([many(500, 'client'), many(1000, 'client'), expired].map(isFullWith)).toEqual([false, true, false]);
 });

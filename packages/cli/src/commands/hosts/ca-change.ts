@@ -73,7 +73,9 @@ async function statusOf(context: Context): Promise<IssuerStatus> {
   const synced = await syncIssuer(context, "The issuer's lists may be out of date.");
   const hasOldKey = HOST_ISSUER.readPreviousAuthority() !== null;
   const tokens = HOST_ISSUER.isReplacing ? tokenClients(context) : [];
-  const isIncomplete = HOST_ISSUER.isReplacing && (synced === null || (synced.recorded === null && !hasOldKey));
+  const isIncomplete =
+    HOST_ISSUER.isReplacing &&
+    (synced === null || ((synced.recorded === null || synced.isFull === true) && !hasOldKey));
   const now = context.environment.clock.now();
   return {
     address: HOST_ISSUER.readSettings().address,
@@ -85,7 +87,9 @@ async function statusOf(context: Context): Promise<IssuerStatus> {
       ...(tokens.length > 0
         ? [`The issuer cannot tell which CAs the clients in the token file trust: ${quotedList(tokens)}.`]
         : []),
-      ...(isIncomplete ? ["The cluster's record of clients is not available, so there may be further clients."] : []),
+      ...(isIncomplete
+        ? ["The cluster's record of clients is full or not available, so there may be further clients."]
+        : []),
     ],
   };
 }

@@ -105,6 +105,10 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
 export async function listClients(context: Context, flags: NodeFlags): Promise<number> {
   using cleanup = new DisposableStack();
   const recorded = await readIfUp(context, () => reachCluster(context, flags, cleanup));
+  if (recorded?.isFull === true && !readsIssuer())
+    context.report.warn(
+      "The cluster's record is full. Only sudo hypersync clients list on the issuer's host lists all.",
+    );
   const keys = knownKeys(recorded);
   const now = context.environment.clock.now();
   const retired = keys.filter(({ role }) => role === 'authority').map(({ authority }) => authority);
@@ -205,7 +209,13 @@ export async function revokeClient(context: Context, given: RevokeFlags, name: s
   using cleanup = new DisposableStack();
   const flags = await reachCluster(context, given, cleanup);
   const remote = remoteOf(context, flags);
-  const all = knownKeys(await readCredentialRecord(remote)).filter((key) => isClientKey(key) || key.role === 'member');
+  const recorded = await readCredentialRecord(remote);
+  if (name !== undefined && recorded.isFull === true && !readsIssuer())
+    throw usageError(
+      `The cluster's record is full, so it may lack keys of ${JSON.stringify(name.slice(0, 80))}. Nothing has changed.`,
+      "Run the command with sudo on the issuer's host, which knows every key, or name one key with --file or --key-id.",
+    );
+  const all = knownKeys(recorded).filter((key) => isClientKey(key) || key.role === 'member');
   const prefix = keyId ?? inFile?.sha256;
   const known = all.filter((key) => (prefix === undefined ? key.name === name : key.sha256.startsWith(prefix)));
   if (known.length === 0 && inFile === null)

@@ -134,11 +134,11 @@ async function readView(context: Context, contacts: readonly Contact[]): Promise
   const answers = await askAll(contacts, async (api) => {
     const listed: unknown = await api.call('listMembers');
     const { mechanism } = await api.call('getMechanismInUse');
-    const { keys, revoked } = await readCredentialRecord(api);
+    const { keys, revoked, isFull = false } = await readCredentialRecord(api);
     if (!LISTED(listed))
       throw new HyperSyncError(codes.connectionLost, `${api.address} lists its members without keys.`);
     const members = listed.members.map(({ id, address, publicKey }) => ({ id, address, publicKey }));
-    return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, keys, revoked };
+    return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, keys, revoked, isFull };
   });
   const trustsOne = (mechanism: string): boolean =>
     activeCatalog(context).mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults === 'crash';

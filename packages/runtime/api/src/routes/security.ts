@@ -1,6 +1,7 @@
 /** @file The REST handlers for the security settings and the record of credentials. */
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import {
+  isKeyRecordFull,
   keyRecordsOf,
   migrateFor,
   securityDigest,
@@ -29,7 +30,12 @@ export const getSecuritySettings: Handler = async (_call, { node }) => {
 export const getCredentials: Handler = async (_call, { node }) => {
   requireSecurity(node());
   const { epoch } = node();
-  return { epoch: epoch.number, keys: keyRecordsOf(epoch), revoked: epoch.security?.revoked ?? [] };
+  return {
+    epoch: epoch.number,
+    keys: keyRecordsOf(epoch),
+    revoked: epoch.security?.revoked ?? [],
+    isFull: isKeyRecordFull(epoch),
+  };
 };
 
 export const planSecuritySettings: Handler = async (call, { node }) => {

@@ -11,6 +11,8 @@ import type { RevokedKey } from './security-settings.ts';
 /** The space that stays free for what is added to a requested record, such as each member's storage ID. */
 const RESERVED_BYTES = 2048;
 const RESERVED_BYTES_PER_MEMBER = 128;
+/** A record with less free space counts as full. It exceeds the largest key, and what a leaving member frees. */
+const FULL_MARGIN_BYTES = 1024;
 
 /** Returns the recorded keys, marked with the revocations that follow from the rest of the epoch record. */
 export function keyRecordsOf({ credentials = [], members, security }: Epoch): readonly KeyRecord[] {
@@ -56,30 +58,48 @@ export function withCredentials(next: Epoch, current: Epoch, added: readonly Key
         },
       );
   }
-  const reserved = RESERVED_BYTES + RESERVED_BYTES_PER_MEMBER * next.members.length;
-  const room = LIMITS.epochBytes - reserved - encodeEpoch({ ...next, credentials: [] }).length;
-  return { ...next, credentials: fitInto(room, credentials) };
+  return { ...next, credentials: fitInto(roomIn(next), credentials) };
+}
+
+/** Whether the record has too little room for further keys, and so may have dropped those of valid clients. */
+export function isKeyRecordFull(epoch: Epoch): boolean {
+  const keys = keyRecordsOf(epoch);
+  return keys.length > 0 && sizeOf(keys) - sizeOf(spentKeys(keys)) > roomIn(epoch) - FULL_MARGIN_BYTES;
+}
+
+function roomIn(epoch: Epoch): number {
+  const reserved = RESERVED_BYTES + RESERVED_BYTES_PER_MEMBER * epoch.members.length;
+  return LIMITS.epochBytes - reserved - encodeEpoch({ ...epoch, credentials: [] }).length;
+}
+
+function sizeOf(keys: readonly KeyRecord[]): number {
+  return keys.reduce((sum, key) => sum + `"${packKey(key)}",`.length, 0);
+}
+
+/**
+ * Returns the keys that no longer work. The latest time of issue stands in for the present time, because all members
+ * must derive the same record.
+ */
+function spentKeys(keys: readonly KeyRecord[]): readonly KeyRecord[] {
+  const now = Math.max(...keys.map(({ issued }) => issued));
+  const retired = keys.filter(({ role }) => role === 'authority').map(({ sha256 }) => sha256.slice(0, 16));
+  return keys.filter(({ role, authority, expires, isRevoked }) =>
+    role === 'member' ? isRevoked === true && retired.includes(authority) : expires + EXPIRY_GRACE_MS < now,
+  );
 }
 
 /**
  * Drops key records until the rest fits into `room` bytes. The records of keys that no longer work go first. Those of
  * valid clients follow, because the issuer still knows these keys. The revocation of a key that would otherwise work is
  * never dropped.
- *
- * The latest time of issue stands in for the present time, because all members must derive the same record.
  */
 function fitInto(room: number, keys: readonly KeyRecord[]): readonly KeyRecord[] {
-  const sizeOf = (key: KeyRecord): number => `"${packKey(key)}",`.length;
-  const now = Math.max(...keys.map(({ issued }) => issued));
-  const retired = keys.filter(({ role }) => role === 'authority').map(({ sha256 }) => sha256.slice(0, 16));
-  const isSpent = ({ role, authority, expires, isRevoked }: KeyRecord): boolean =>
-    role === 'member' ? isRevoked === true && retired.includes(authority) : expires + EXPIRY_GRACE_MS < now;
   const byAge = keys.toSorted((a, b) => a.expires - b.expires);
-  const dispensable = [...byAge.filter(isSpent), ...byAge.filter((key) => isClientKey(key) && !key.isRevoked)];
+  const dispensable = [...spentKeys(byAge), ...byAge.filter((key) => isClientKey(key) && !key.isRevoked)];
 
   const kept = new Set(keys);
-  let size = keys.reduce((sum, key) => sum + sizeOf(key), 0);
-  for (const key of dispensable) if (size > room && kept.delete(key)) size -= sizeOf(key);
+  let size = sizeOf(keys);
+  for (const key of dispensable) if (size > room && kept.delete(key)) size -= sizeOf([key]);
   if (size <= room) return [...kept];
   throw new HyperSyncError(codes.limitExceeded, 'The revoked keys and the settings do not fit into an epoch record.', {
     hint: 'Shorten the access policy, or replace the CA with sudo hypersync issuer start --new-ca.',

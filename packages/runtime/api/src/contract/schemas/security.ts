@@ -88,11 +88,16 @@ export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['isRevoked', 'isTemporary', 'signingKey', 'invitation', 'multisigKey'],
   ),
-  Credentials: object('What the cluster has recorded about credentials.', {
-    epoch: count('The epoch of this record.'),
-    keys: list(ref('KeyRecord'), 'It is empty without an issuer.'),
-    revoked: SETTINGS.revoked,
-  }),
+  Credentials: object(
+    'What the cluster has recorded about credentials.',
+    {
+      epoch: count('The epoch of this record.'),
+      keys: list(ref('KeyRecord'), 'It is empty without an issuer.'),
+      revoked: SETTINGS.revoked,
+      isFull: flag('Whether the record is out of room, so that only the issuer may know some valid clients.'),
+    },
+    ['isFull'],
+  ),
   SecurityState: object('The security settings in force on this node.', {
     ...REPORT,
     sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
