@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { refusingWhenFull } from '@hypersync/compliance/audit';
 import { openAuditLog } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
@@ -121,6 +122,72 @@ describe('signed checkpoints', () => {
     expect(await verify('audit.pub')).toMatchObject(failure('HS-2621', 'another key'));
     writeFileSync(file, readFileSync(file, 'utf8').replace('"number":3', '"number":2'));
     expect(await verify('auditor.pub')).toMatchObject(failure('HS-2621', 'modified'));
+  });
+});
+
+describe('an export', () => {
+  /** Exports a log of five entries. `read` runs a command on a file with this content, after the log is gone. */
+  async function exported(...filters: string[]) {
+    const { run, pass, folder, directory } = await maintained();
+    for (const by of ['bob', 'alice']) await pass(1, by);
+    const { head } = await run('export', '--out', 'audit.jsonl', ...filters);
+    rmSync(directory, { recursive: true });
+    const text = readFileSync(join(folder, 'audit.jsonl'), 'utf8');
+    const command = (...args: string[]) => programWith({ cwd: folder }, null, 'audit', ...args);
+    const read = async (action: string, content: string | Uint8Array, ...args: string[]) => {
+      writeFileSync(join(folder, 'copy.jsonl'), content);
+      const { code, out } = await command(action, 'copy.jsonl', ...args, '--output', 'json');
+      checkOutput(JSON.parse(out));
+      return { code, ...JSON.parse(out) };
+    };
+    const lines = (...numbers: number[]) => numbers.map((number) => `${text.split('\n')[number - 1]}\n`).join('');
+    return { text, lines, read, command, head: ['--head', `${head.number}:${head.hash}`] };
+  }
+
+  it('is verified and queried without its node, however an editor has saved it', async () => {
+    const { text, read } = await exported();
+    const windows = `\uFEFF${text.replaceAll('\n', '\r\n')}\r\n`;
+    for (const content of [text, text.trimEnd(), windows, Buffer.from(windows, 'utf16le')]) {
+      expect(await read('verify', content)).toMatchObject({ code: 0, entries: 5, missing: 0, provenThrough: 0 });
+      expect(await read('query', content, '--by', 'alice')).toMatchObject({ code: 0, matched: 2 });
+    }
+    expect(await read('verify', gzipSync(text))).toMatchObject(failure('HS-1004', 'not valid UTF-8'));
+  });
+
+  it('is refused if an entry was changed, removed, repeated, reordered or cut', async () => {
+    const { text, lines, read, command } = await exported();
+    for (const [content, cause] of [
+      [text.replace('"bob"', '"eve"'), 'copy.jsonl:4 was modified'],
+      [lines(1, 2, 4, 5), 'follows entry 2'],
+      [lines(1, 2, 2, 3), 'follows entry 2'],
+      [lines(2, 1, 3), 'follows entry 2'],
+      [lines(2, 3, 4, 5), 'Entries 1 to 1 are missing'],
+      [text.slice(0, -20), 'cut off'],
+      ['', 'no audit entries'],
+    ] as const)
+      for (const action of ['verify', 'query'])
+        expect(await read(action, content)).toMatchObject(failure('HS-2081', cause));
+    expect((await command('query', 'misspelled.jsonl')).err).toContain('does not exist');
+    expect((await command('holds', 'audit.jsonl')).err).toContain('data directory');
+  });
+
+  it('is proven complete only by a head or a checkpoint, and the result says so', async () => {
+    const { text, lines, read, command, head } = await exported();
+    expect((await command('verify', 'audit.jsonl')).out).toContain('Not proven: that the file was not cut off');
+    for (const proof of [head, SIGNED]) {
+      expect(await read('verify', text, ...proof)).toMatchObject({ code: 0, provenThrough: 5 });
+      expect(await read('verify', lines(1, 2, 3, 4), ...proof)).toMatchObject(failure('HS-2081', 'truncated'));
+    }
+  });
+
+  it('that was made with a filter needs --filtered, which still finds a changed or reordered entry', async () => {
+    const { text, lines, read, head } = await exported('--by', 'alice');
+    expect((await read('verify', text)).error.hint).toContain('--filtered');
+    expect(await read('verify', text, '--filtered')).toMatchObject({ code: 0, entries: 2, missing: 1 });
+    expect(await read('query', text, '--filtered')).toMatchObject({ code: 0, matched: 2 });
+    for (const content of [lines(2, 1), text.replace('alice', 'eve')])
+      expect(await read('verify', content, '--filtered')).toMatchObject({ error: { code: 'HS-2081' } });
+    expect((await read('verify', text, '--filtered', ...head)).error.message).toContain('unbroken chain');
   });
 });
 

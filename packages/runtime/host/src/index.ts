@@ -50,7 +50,7 @@ export type { AuditedAct, AuditHead, AuditLog } from './audit/audit-log.ts';
 export { openAuditLog, type AuditLogOptions } from './audit/open-audit-log.ts';
 export { nodeAuditPaths } from './audit/files.ts';
 export { applyRetention } from './audit/retention.ts';
-export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
+export { verifyAudit, verifyAuditExport, type AuditSummary, type VerifyOptions } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';
 export type { LeaderMove, LeaderStatus } from './leadership/leadership.ts';
 export { moveLeaderFor } from './service/move-leader-for.ts';

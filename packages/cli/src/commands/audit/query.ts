@@ -3,19 +3,19 @@ import { dirname } from 'node:path';
 import { cannotWrite, canonicalJson, isHyperSyncError, parseInstant, type JsonValue } from '@hypersync/base';
 import { flushSync } from '@hypersync/base/durable-write';
 import { ChainEvidence, prefixFilter } from '@hypersync/compliance/audit';
-import { verifyAudit, type AuditEntry, type AuditSummary } from '@hypersync/host';
+import type { AuditEntry, AuditSummary } from '@hypersync/host';
 import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
-import { asNodeUser, required, type AuditFlags } from './flags.ts';
-import { gapBefore } from './verify.ts';
+import { required, verifySource, type AuditFlags, type AuditSource } from './flags.ts';
+import { requireEntries, requireStart } from './verify.ts';
 
 /** Prints the oldest entries that match. The whole log is verified first. */
-export async function query(context: Context, flags: AuditFlags, directory: string): Promise<void> {
+export async function query(context: Context, flags: AuditFlags, source: AuditSource): Promise<void> {
   const [matches, limit] = [filterOf(flags), integerFlag(flags.limit ?? '1000', '--limit')];
   const entries: AuditEntry[] = [];
   let matched = 0;
-  await readLog(context, flags, directory, (entry) => {
+  await readLog(context, flags, source, (entry) => {
     if (matches(entry) && matched++ < limit) entries.push(entry);
   });
   const lines = entries.map(({ number, at, by, event, facts }) =>
@@ -24,11 +24,11 @@ export async function query(context: Context, flags: AuditFlags, directory: stri
   if (matched > limit)
     lines.push(`${matched - limit} more entries match. Continue with --after ${entries.at(-1)!.number}.`);
   const text = matched === 0 ? 'No entry matches.' : lines.join('\n');
-  context.report.result({ schemaVersion: 1, kind: 'audit-entries', directory, matched, entries }, text);
+  context.report.result({ schemaVersion: 1, kind: 'audit-entries', ...source, matched, entries }, text);
 }
 
 /** Writes the entries that match as JSON Lines. The file appears only if the whole log passes verification. */
-export async function exportEntries(context: Context, flags: AuditFlags, directory: string): Promise<void> {
+export async function exportEntries(context: Context, flags: AuditFlags, source: AuditSource): Promise<void> {
   const [matches, file] = [filterOf(flags), absolute(context.environment, required(flags.out, '--out'))];
   if (existsSync(file)) throw usageError(`${file} already exists.`, 'Choose another file for --out.');
   const partial = `${file}.partial-${process.pid}`;
@@ -41,11 +41,16 @@ export async function exportEntries(context: Context, flags: AuditFlags, directo
     entries++;
   };
   try {
-    const { head } = await readLog(context, flags, directory, write);
+    const { head, entries: all } = await readLog(context, flags, source, write);
     fsyncSync(handle);
     renameSync(partial, file);
     flushSync(dirname(file));
-    const text = `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`;
+    const text = [
+      `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`,
+      entries === all && flags.filtered !== true
+        ? `To let its reader detect truncation and rewriting, send this separately: --head ${head.number}:${head.hash}`
+        : 'The file is a selection, so its reader needs --filtered, and cannot tell whether entries were removed.',
+    ].join('\n');
     context.report.result({ schemaVersion: 1, kind: 'audit-export', file, entries, head }, text);
   } catch (thrown) {
     rmSync(partial, { force: true });
@@ -68,7 +73,7 @@ function createPartialFile(partial: string, file: string): number {
 async function readLog(
   { report }: Context,
   flags: AuditFlags,
-  directory: string,
+  source: AuditSource,
   visit: (entry: AuditEntry) => void,
 ): Promise<AuditSummary> {
   const evidence = new ChainEvidence([]);
@@ -76,9 +81,9 @@ async function readLog(
     evidence.add(one);
     visit(one);
   };
-  const summary = await asNodeUser(directory, () => verifyAudit(directory, { entry }));
-  const gap = gapBefore(summary, evidence, flags);
-  if (gap !== undefined) throw gap;
+  const summary = await verifySource(source, flags, { entry });
+  if (source.file !== undefined && flags.filtered !== true) requireEntries(summary, source);
+  requireStart(summary, evidence, flags, source);
   if (summary.events['audit.damaged'] !== undefined)
     report.warn('The log records damaged or lost files. Query the event audit.damaged for them.');
   return summary;
