@@ -9,6 +9,7 @@ type G = 'approximate';
 
 const IDS = ['a', 'b', 'c', 'd'];
 const SETTLE = 1_200_000;
+const SECOND = 1_000_000;
 
 class Sensors extends Cluster<G> {
   constructor(plugin: MechanismPlugin<G>, options: ClusterOptions) {
@@ -21,8 +22,8 @@ class Sensors extends Cluster<G> {
     return this.outcome(id, ticket);
   }
 
-  submit(id: string, value: readonly number[]): Outcome<G> | undefined {
-    return this.ask(id, { type: 'call', name: 'reading.submit', input: { value } });
+  submit(id: string, value: readonly number[], more: { ttlSeconds?: number } = {}): Outcome<G> | undefined {
+    return this.ask(id, { type: 'call', name: 'reading.submit', input: { value, ...more } });
   }
 
   result(id: string): Readonly<Record<string, Json>> {
@@ -112,6 +113,86 @@ describe.each([
     const cluster = agreedOn([1, 2]);
     cluster.step('a', [{ t: 'request', ticket: 99, request: importOf('[7, 8]'), session: 0, sequence: 0 }]);
     expect(cluster.result('a')).toMatchObject({ value: [1, 2] });
+  });
+
+  describe('expiry', () => {
+    const NO_RESULT = { status: 'waiting', value: null, contributors: [] };
+    const withTtl = (readingTtlSeconds: number) =>
+      new Sensors(plugin, { config: { ...config, readingTtlSeconds }, clockError: 1000 });
+
+    it.each([false, true])('drops the reading of a dead sensor from the result; node down: %s', (isDown) => {
+      const cluster = withTtl(600);
+      cluster.submit('d', [100, 100], { ttlSeconds: 10 });
+      for (const id of ['a', 'b', 'c']) cluster.submit(id, [1, 2]);
+      expect(cluster.result('a')['contributors']).toContain('d');
+      if (isDown) cluster.crash('d');
+      cluster.run(10 * SECOND);
+      const { round, ...result } = cluster.result('a');
+      expect(result).toMatchObject({ status: 'agreed', value: [1, 2], contributors: ['a', 'b', 'c'], missing: ['d'] });
+      expect(cluster.result('a')['round']).toBe(round);
+    });
+
+    it('leaves no result without enough live readings, until a sensor returns', () => {
+      const cluster = withTtl(15);
+      for (const id of ['c', 'a', 'b']) cluster.submit(id, [1, 2]);
+      cluster.run(8 * SECOND);
+      for (const id of ['a', 'b']) cluster.submit(id, [3, 4], { ttlSeconds: 600 });
+      cluster.run(5 * SECOND);
+      for (const id of IDS) expect(cluster.result(id)).toMatchObject({ ...NO_RESULT, missing: ['c', 'd'] });
+      expect(cluster.outcome('a', cluster.read('a', '', 'eventual'))).toMatchObject({ values: [] });
+      cluster.submit('c', [3, 4]);
+      expect(cluster.result('d')).toMatchObject({ status: 'agreed', value: [3, 4] });
+    });
+
+    it('delivers nothing from an agreement that has waited until its other readings expired', () => {
+      const cluster = withTtl(10);
+      for (const id of ['a', 'b']) cluster.submit(id, [100, 100]);
+      cluster.run(10 * SECOND);
+      const ticket = cluster.propose('c', { kind: 'input', value: [1, 2] });
+      cluster.run(SETTLE);
+      expect(cluster.result('d')).toMatchObject(NO_RESULT);
+      expect([cluster.outcome('c', ticket), IDS.flatMap((id) => cluster.site(id).decisions)]).toEqual([undefined, []]);
+      for (const id of ['a', 'b']) cluster.submit(id, [1, 2]);
+      expect(cluster.outcome('c', ticket)).toMatchObject({ kind: 'committed' });
+      expect(cluster.result('d')).toMatchObject({ status: 'agreed', value: [1, 2] });
+    });
+
+    it('takes an hour by default, and counts the time for which the members were down', () => {
+      const cluster = agreedOn([1, 2]);
+      const results = [3500, 100].map((seconds) => {
+        for (const id of IDS) cluster.crash(id);
+        cluster.run(seconds * SECOND);
+        for (const id of ['a', 'b', 'd']) cluster.start(id);
+        return cluster.result('d');
+      });
+      expect(results).toMatchObject([{ status: 'agreed' }, { ...NO_RESULT, missing: IDS }]);
+    });
+
+    it('ends a reading whose age is unknown, because the clock went back during a restart', () => {
+      const cluster = agreedOn([1, 2]);
+      cluster.run(10 * SECOND);
+      cluster.submit('a', [1, 2]);
+      cluster.now = 0;
+      cluster.restart();
+      expect(cluster.result('a')).toMatchObject({ ...NO_RESULT, missing: IDS });
+    });
+
+    it('ends a restored result too, which a restart does not renew', () => {
+      const cluster = withTtl(10);
+      for (const id of ['a', 'b']) cluster.ask(id, importOf('[7, 8]'));
+      expect(cluster.result('d')).toMatchObject({ status: 'restored' });
+      cluster.run(10 * SECOND);
+      cluster.restart();
+      cluster.step('a', [{ t: 'request', ticket: 9999, request: importOf('[7, 8]'), session: 0, sequence: 0 }]);
+      for (const id of IDS) expect(cluster.result(id)).toMatchObject(NO_RESULT);
+    });
+
+    it('is refused while released members may take part', () => {
+      const cluster = new Sensors(plugin, { config, featureVersion: 5 });
+      expect(cluster.submit('a', [1, 2], { ttlSeconds: 5 })).toMatchObject({
+        detail: expect.stringContaining('feature-version raise') as string,
+      });
+    });
   });
 
   it('says why a reading or an import is invalid', () => {

@@ -47,3 +47,18 @@ it.for(['geometric-consensus', 'riemannian-barycenter'])(
     });
   },
 );
+
+it('a reading from the library, REST or the command line expires, and a new epoch does not prolong it', async () => {
+  const mechanism = 'geometric-consensus';
+  await inServedCluster({ mechanisms: [mechanism], nodes: FOUR_NODES }, async ({ members }) => {
+    const [first, second, third] = members;
+    await first.client.agreement.submit([1, 2], { ttlSeconds: 20 });
+    await second.rest('POST', '/v1/operations/reading.submit', { value: [1, 2], ttlSeconds: 20 });
+    await third.cli('call reading.submit value=[1,2] ttlSeconds=20');
+    await expect(first.client.agreement.submit([1, 2], { ttlSeconds: 0.5 })).rejects.toThrow('ttlSeconds');
+    await expectResult(first, { status: 'agreed' });
+    await first.cli(`migrate start --to ${mechanism} --protocol-config {"readingTtlSeconds":86400}`);
+    await expectResult(first, { status: 'restored', value: [1, 2] });
+    for (const member of members) await expectResult(member, { status: 'waiting', value: null });
+  });
+});

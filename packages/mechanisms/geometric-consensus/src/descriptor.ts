@@ -31,6 +31,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     stop: 'frontier',
     maxFeatureVersion: 6,
     exports: true,
+    clock: true,
   },
   api: seriesApi(),
   resettingSettings: ['dimension', 'diameterBound'],

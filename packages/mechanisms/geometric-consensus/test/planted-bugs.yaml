@@ -120,8 +120,8 @@
 
 - id: never-joins-without-new-reading
   file: ../../sdk/consensus-kit/src/agreements/series.ts
-  anchor: const begun = current?.begun === true && this.#now >= this.#pauseUntil;
-  replacement: const begun = false;
+  anchor: const isDue = (current?.begun === true || this.#needsRefresh) && this.#now >= this.#pauseUntil;
+  replacement: const isDue = false;
   story: >-
     A member without a new reading does not join, so an agreement that only one client requests never ends.
 

@@ -24,4 +24,6 @@ export const MECHANISM_FEATURES = {
   provenClaims: 6,
   /** Snapshots and the sealed state hold the evidence behind each conviction, which the host then keeps. */
   keptProofs: 6,
+  /** The readings of an approximate agreement expire, and the members tell each other when. */
+  expiringReadings: 6,
 } as const;

@@ -17,7 +17,7 @@ export const QUERY: OptionRules<RequestOptions> = { level: 'string?', ...COMMAND
 /** The options of a write that can return a receipt. */
 export const RECEIPT: OptionRules<ReceiptOptions> = { receipt: [true, false, 'multi-signed', undefined], ...COMMAND };
 
-const TTL = 'kv.put, lock and campaign take ttlSeconds, and personalData.put takes retainSeconds.';
+const TTL = 'kv.put, lock, campaign and agreement.submit take ttlSeconds, and personalData.put takes retainSeconds.';
 const PER_REQUEST = 'Pass it to the call that sends the request, such as commit or campaign.';
 
 /** The options that other calls, REST or the command line have. */

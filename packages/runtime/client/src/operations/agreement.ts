@@ -1,11 +1,11 @@
-import { checkCallOptions } from '../arguments/options.ts';
+import { checkCallOptions, COMMAND } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { OperationAccess } from './follow.ts';
 
 type Progress = {
   /** The members from whose readings the value comes. */
   readonly contributors: readonly string[];
-  /** The members without a reading in the latest agreement. */
+  /** The members without a live reading or, if there is a result, without a reading in it. */
   readonly missing: readonly string[];
   /** How many readings an agreement needs. */
   readonly required: number;
@@ -40,12 +40,17 @@ export class Agreement {
    * Replaces the reading of the member that answers, and returns its name. Give the client only that member's address.
    * @param value The coordinates. A quaternion is [w, x, y, z].
    */
-  async submit(value: readonly number[], options: CommandOptions = {}): Promise<string> {
-    const { member } = await this.#client.call(
-      'reading.submit',
-      { value },
-      checkCallOptions('agreement.submit', options),
-    );
+  async submit(
+    value: readonly number[],
+    options: CommandOptions & {
+      /** How long the reading counts. The default is the mechanism's setting `readingTtlSeconds`. */
+      readonly ttlSeconds?: number | undefined;
+    } = {},
+  ): Promise<string> {
+    const common = checkCallOptions('agreement.submit', options, { ...COMMAND, ttlSeconds: 'positive?' });
+    const { ttlSeconds } = options;
+    const input = { value, ...(ttlSeconds !== undefined && { ttlSeconds }) };
+    const { member } = await this.#client.call('reading.submit', input, common);
     return member as string;
   }
 

@@ -1,6 +1,7 @@
 import { encodeSeriesMessage, BATCH_BYTES, MAX_REPORTS, type AgreementReport } from './messages.ts';
 import type { StateWriter } from '../state-writer.ts';
 import { Agreement } from './agreement.ts';
+import type { Lifetimes } from './lifetimes.ts';
 import type { AgreementProtocol } from './protocol.ts';
 import type { SeriesSetup } from './series-options.ts';
 import { StopAgreement } from './stop-agreement.ts';
@@ -88,7 +89,7 @@ export class AgreementWindow {
   }
 
   /** Returns messages with the statements that a peer lacks, given its last finished agreement and its reports. */
-  missing(last: number, reports: readonly AgreementReport[]): readonly Uint8Array[] {
+  missing(last: number, reports: readonly AgreementReport[], lifetimes: Lifetimes | null): readonly Uint8Array[] {
     const { self } = this.#options.committee;
     const messages: Uint8Array[] = [];
     for (const [round, agreement] of this.#agreements) {
@@ -96,7 +97,9 @@ export class AgreementWindow {
       if (report === undefined && !this.#isAhead(round, last)) continue;
       for (let first = report?.heard[self] ?? 0; first < agreement.durable;) {
         const statements = agreement.batch(first, BATCH_BYTES);
-        messages.push(encodeSeriesMessage({ kind: 'say', round, first, statements }));
+        messages.push(
+          encodeSeriesMessage({ kind: 'say', round, first, statements, lifetimeMs: lifetimes?.ownInputMs(round) }),
+        );
         first += statements.length;
       }
     }

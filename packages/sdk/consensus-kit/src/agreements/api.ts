@@ -1,4 +1,5 @@
 import { MECHANISM_FEATURES, type OperationSpec } from '@hypersync/interface';
+import { SERIES_SETTINGS } from './series-options.ts';
 
 /** The most coordinates of a reading or a result. */
 export const MAX_COORDINATES = 64;
@@ -14,7 +15,15 @@ export function seriesApi(): Readonly<Record<string, OperationSpec>> {
       featureVersion: MECHANISM_FEATURES.stateRequests,
       input: {
         type: 'object',
-        properties: { value: { ...numbers, description: 'The coordinates. A quaternion is [w, x, y, z].' } },
+        properties: {
+          value: { ...numbers, description: 'The coordinates. A quaternion is [w, x, y, z].' },
+          ttlSeconds: {
+            type: 'integer',
+            minimum: SERIES_SETTINGS.readingTtlSeconds.min,
+            maximum: SERIES_SETTINGS.readingTtlSeconds.max,
+            description: 'How long the reading counts. The default is the setting readingTtlSeconds.',
+          },
+        },
         required: ['value'],
         additionalProperties: false,
       },
@@ -36,7 +45,7 @@ export function seriesApi(): Readonly<Record<string, OperationSpec>> {
           value: { ...numbers, type: ['array', 'null'], description: 'Null while the status is waiting.' },
           quaternion: { ...numbers, description: 'For a rotation, the value as [w, x, y, z] with w >= 0.' },
           contributors: { ...names, description: 'The members from whose readings the value comes.' },
-          missing: { ...names, description: 'The members without a reading in the latest agreement.' },
+          missing: { ...names, description: 'The members without a live reading, or without one in the result.' },
           required: { type: 'integer', description: 'How many readings an agreement needs.' },
           round: { type: 'integer', description: 'The last agreement that this member finished in the epoch, or 0.' },
         },

@@ -20,6 +20,8 @@ export interface DurableSeries {
   /** See `Readings`. */
   readonly latest: Uint8Array | null;
   readonly attempts: number;
+  /** See `Lifetimes`. */
+  readonly lifetimes: Uint8Array | null;
   readonly sealed: StopSign | null;
   readonly statements: ReadonlyMap<number, readonly Uint8Array[]>;
 }
@@ -61,6 +63,7 @@ export const writes = {
     put('output', new ByteWriter(value.length + 16).varint(round).raw(value).finish()),
   latest: (reading: Uint8Array): StoreOp => put(LATEST_READING, reading),
   attempts: (count: number): StoreOp => put('attempts', Uint8Array.of(count)),
+  lifetimes: (record: Uint8Array): StoreOp => put('lifetimes', record),
   decided: (round: number, contributors: readonly number[]): StoreOp =>
     put(`${roundKey(round)}decided`, encodeMembers(contributors)),
   contributors: ({ contributors }: Output): StoreOp => put('contributors', encodeMembers(contributors)),
@@ -104,6 +107,7 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
     decided,
     restore: restore === undefined ? null : decodeRestore(restore),
     attempts: image.get('attempts')?.[0] ?? 0,
+    lifetimes: image.get('lifetimes') ?? null,
     latest: image.get(LATEST_READING) ?? null,
     sealed: sealed === undefined ? null : decodeStopSign(sealed),
     statements,

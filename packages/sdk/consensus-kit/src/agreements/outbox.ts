@@ -3,6 +3,7 @@ import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { Agreement } from './agreement.ts';
 import { writes } from './durable-series.ts';
+import type { Lifetimes } from './lifetimes.ts';
 import { encodeSeriesMessage } from './messages.ts';
 
 type G = 'approximate';
@@ -50,7 +51,9 @@ export class Outbox {
   }
 
   /** Persists all new statements in one batch, and broadcasts them once it is durable. */
-  flush(fx: EffectsBuilder<G>, agreements: Agreements, storesContributors: boolean): void {
+  flush(fx: EffectsBuilder<G>, agreements: Agreements, storesContributors: boolean, lifetimes: Lifetimes | null): void {
+    const record = lifetimes?.takeRecord() ?? null;
+    if (record !== null) this.#writes.push(writes.lifetimes(record));
     const counts = new Map<number, number>();
     const messages: Uint8Array[] = [];
     for (const [round, agreement] of agreements) {
@@ -61,7 +64,9 @@ export class Outbox {
       const { output, contributors = null } = agreement.protocol;
       if (storesContributors && contributors !== null && output === null)
         this.#writes.push(writes.decided(round, contributors));
-      messages.push(encodeSeriesMessage({ kind: 'say', round, first, statements }));
+      messages.push(
+        encodeSeriesMessage({ kind: 'say', round, first, statements, lifetimeMs: lifetimes?.ownInputMs(round) }),
+      );
     }
     if (this.#writes.length === 0) return;
     const sync = counts.size > 0 || this.#mustSync;

@@ -5,6 +5,7 @@ import type { StateWriter } from '../state-writer.ts';
 import { STOP_ROUND, type AgreementWindow } from './agreement-window.ts';
 import { writes } from './durable-series.ts';
 import type { EpochStop } from './epoch-stop.ts';
+import type { Lifetimes } from './lifetimes.ts';
 import { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 import type { PeerClaims } from './peer-claims.ts';
@@ -22,6 +23,7 @@ export interface MemberParts {
   readonly window: AgreementWindow;
   readonly claims: PeerClaims;
   readonly restored: RestoredResult;
+  readonly lifetimes: Lifetimes | null;
   readonly outbox: Outbox;
   readonly statusTimer: StatusTimer;
   readonly stop: EpochStop;
@@ -63,16 +65,20 @@ export class PeerExchange {
       this.#dropped++;
       return;
     }
-    const adopted = this.#member.restored.learn(peer, report);
-    if (adopted !== null) this.#member.outbox.rememberDurably(writes.restore(adopted));
+    const { restored, lifetimes, outbox } = this.#member;
+    const adopted = restored.learn(peer, report);
+    if (adopted !== null) outbox.rememberDurably(writes.restore(adopted));
+    // Without a result of its own, this member shows the report as unconfirmed, and that must end too.
+    if (adopted !== null || restored.at(0) === null) lifetimes?.hearRestored(report.lifetimeMs ?? 0);
   }
 
   #onStatements(
     now: Micros,
     from: number,
-    { round, first, statements }: Extract<SeriesMessage, { kind: 'say' }>,
+    { round, first, statements, lifetimeMs }: Extract<SeriesMessage, { kind: 'say' }>,
   ): void {
     if (!this.#member.window.accepts(round)) return;
+    if (lifetimeMs !== undefined && round !== STOP_ROUND) this.#member.lifetimes?.hearInput(round, from, lifetimeMs);
     const { added, bad } = this.#member.window.open(round).hear(now, from, first, statements);
     this.#dropped += bad;
     if (added > 0) this.#member.statusTimer.noteProgress();
@@ -84,10 +90,12 @@ export class PeerExchange {
    */
   #onStatus(now: Micros, peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
     this.#member.claims.learn(peer, status);
+    const { lifetimes } = this.#member;
+    lifetimes?.hearReading(peer, status.lifetimeMs ?? 0);
     const { ids, settings } = this.#options;
     const id = ids[peer]!;
     const isSpent = this.#served.isSpent(id, now);
-    for (const bytes of isSpent ? [] : this.#member.window.missing(status.last, status.reports)) {
+    for (const bytes of isSpent ? [] : this.#member.window.missing(status.last, status.reports, lifetimes)) {
       if (!this.#served.spend(id, bytes.length, now)) break;
       this.#member.fx.send(id, bytes, { lane: 'bulk' });
     }
@@ -103,10 +111,20 @@ export class PeerExchange {
     const { last, oldest } = this.#member.window;
     const reports = this.#member.window.reports((round) => this.#member.claims.allFinished(round));
     const { frozen } = this.#member.stop;
-    const status = { last, oldest, frozen, resting: this.#member.window.idle, reports };
+    const { lifetimes } = this.#member;
+    const status = {
+      last,
+      oldest,
+      frozen,
+      resting: this.#member.window.idle,
+      reports,
+      lifetimeMs: lifetimes?.ownReadingMs,
+    };
     this.#member.fx.send(to, encodeSeriesMessage({ kind: 'status', ...status }));
     const restore = this.#member.restored.at(this.#member.outputRound());
-    if (restore !== null && hasStateRequests(this.#options)) this.#member.fx.send(to, encodeRestore(restore));
+    const lifetimeMs = lifetimes?.restoredMs;
+    if (restore !== null && lifetimeMs !== 0 && hasStateRequests(this.#options))
+      this.#member.fx.send(to, encodeRestore(restore, lifetimeMs));
   }
 
   clone(member: MemberParts): PeerExchange {

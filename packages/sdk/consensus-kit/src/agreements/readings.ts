@@ -33,7 +33,7 @@ export class Readings {
     this.#attempts = attempts;
   }
 
-  /** This member's input to every agreement until it is replaced, or null if it has never had a reading. */
+  /** This member's input to every agreement until it is replaced, or null if it has no live reading. */
   get latest(): Uint8Array | null {
     return this.#latest;
   }
@@ -47,6 +47,12 @@ export class Readings {
   replace(bytes: Uint8Array): void {
     this.#latest = bytes;
     this.#attempts = ATTEMPTS;
+  }
+
+  /** Drops the latest reading, because it has expired. */
+  dropLatest(): void {
+    this.#latest = null;
+    this.#attempts = 0;
   }
 
   /** Records that this member's input counted. A reading that has replaced it meanwhile keeps its attempts. */

@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 import { MAX_COORDINATES } from './api.ts';
+import { readLifetime, writeLifetime } from './messages.ts';
 
 export const MAX_CONTRIBUTORS = 64;
 export const MAX_NAME_BYTES = 256;
@@ -21,21 +22,24 @@ export interface Restore extends Result {
   readonly generation: number;
 }
 
-export function encodeRestore({ after, generation, point, contributors }: Restore): Uint8Array {
+/** @param lifetimeMs In a message, the time until the result expires. */
+export function encodeRestore({ after, generation, point, contributors }: Restore, lifetimeMs?: number): Uint8Array {
   const writer = new ByteWriter().u8(TAG).varint(after).varint(generation);
   writer.list(point, (one, coordinate) => one.f64(coordinate));
-  return writer.list(contributors, (one, name) => one.string(name)).finish();
+  writer.list(contributors, (one, name) => one.string(name));
+  return writeLifetime(writer, lifetimeMs).finish();
 }
 
 /** Returns null for a malformed message or one of another kind. */
-export function decodeRestore(bytes: Uint8Array): Restore | null {
+export function decodeRestore(bytes: Uint8Array): (Restore & { readonly lifetimeMs?: number }) | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== TAG) return null;
   const after = reader.varint();
   const generation = reader.varint();
   const point = reader.list(MAX_COORDINATES, (one) => one.f64());
   const contributors = reader.list(MAX_CONTRIBUTORS, (one) => one.string(MAX_NAME_BYTES));
-  return reader.done() && point.every(Number.isFinite) ? { after, generation, point, contributors } : null;
+  const lifetime = readLifetime(reader);
+  return reader.done() && point.every(Number.isFinite) ? { after, generation, point, contributors, ...lifetime } : null;
 }
 
 /**
@@ -62,8 +66,8 @@ export class RestoredResult {
     return [...this.#reports.values()].sort(newestFirst)[0] ?? null;
   }
 
-  replace(result: Result, after: number): Restore {
-    this.#own = { ...result, after, generation: (this.#own?.generation ?? 0) + 1 };
+  replace({ point, contributors }: Result, after: number): Restore {
+    this.#own = { point, contributors, after, generation: (this.#own?.generation ?? 0) + 1 };
     return this.#own;
   }
 

@@ -36,6 +36,12 @@ export interface SeriesSettings {
    * @default 3
    */
   readonly retained: number;
+  /**
+   * How long a reading counts unless its client says otherwise, in seconds. Readings expire only under a mechanism with
+   * `capabilities.clock`.
+   * @default 3600
+   */
+  readonly readingTtlSeconds?: number;
 }
 
 /** Ranges and defaults of `SeriesSettings`, for `validateConfig`. */
@@ -75,6 +81,12 @@ export const SERIES_SETTINGS = {
     max: 8,
     default: 3,
     reason: 'this many finished agreements are kept in memory and on disk for lagging members',
+  },
+  readingTtlSeconds: {
+    min: 1,
+    max: 315_360_000,
+    default: 3600,
+    reason: 'a reading stops counting after this time, unless its client gives it another lifetime',
   },
 } as const satisfies Record<string, IntegerSetting>;
 

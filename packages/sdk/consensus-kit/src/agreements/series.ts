@@ -21,13 +21,14 @@ import { AgreementWindow, STOP_ROUND } from './agreement-window.ts';
 import { StatusTimer } from './status-timer.ts';
 import { readSeries, writes, type DurableSeries } from './durable-series.ts';
 import { EpochStop } from './epoch-stop.ts';
+import { Lifetimes } from './lifetimes.ts';
 import { Outbox } from './outbox.ts';
 import { decisionOf, encodePoint, positionOf, type Output } from './output.ts';
 import { PeerClaims } from './peer-claims.ts';
 import { PeerExchange, type MemberParts } from './peer-exchange.ts';
 import type { AgreementProtocol } from './protocol.ts';
 import { Readings } from './readings.ts';
-import { serveRequest, type SeriesState } from './requests.ts';
+import { serveRequest, trustedResult, type SeriesState } from './requests.ts';
 import { RestoredResult } from './restored-result.ts';
 import { hasStateRequests, type SeriesSetup } from './series-options.ts';
 
@@ -57,9 +58,9 @@ const SERIES_SETUP: OptionRules<SeriesSetup> = {
  * Runs agreements one after another. This is a complete approximate agreement mechanism, except for the protocol of a
  * single agreement.
  *
- * A member's input is its next client reading, or else its previous one. Without any, it only relays and observes. Its
- * statements are durable before they are sent or counted locally, and are retransmitted to peers that lack them. The
- * protocol therefore sees reliable links, even across crashes.
+ * A member's input is its next client reading, or else its previous one until that expires. Without any, it only relays
+ * and observes. Its statements are durable before they are sent or counted locally, and are retransmitted to peers that
+ * lack them. The protocol therefore sees reliable links, even across crashes.
  */
 export class AgreementSeries implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
@@ -72,6 +73,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #stop: EpochStop;
   #peers: PeerExchange;
   #restored: RestoredResult;
+  #lifetimes: Lifetimes | null;
   #output: Output | null = null;
   #outbox = new Outbox();
   #statusTimer: StatusTimer;
@@ -91,6 +93,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#claims = new PeerClaims(committee.n, committee.f, committee.self);
     this.#stop = new EpochStop(options.epoch);
     this.#restored = new RestoredResult(committee.f, known.restore);
+    this.#lifetimes = Lifetimes.of(options, known.lifetimes);
     this.#statusTimer = new StatusTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, committee.n, now);
     this.#contradictions = Array.from({ length: committee.n }, () => 0);
     this.#peers = new PeerExchange(options, this.#parts);
@@ -133,6 +136,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
     this.#now = Math.max(now, this.#now);
+    this.#advanceLifetimes(inputs.find((input) => input.t === 'clock')?.earliest);
     if (!this.#started) this.#start();
     for (const input of inputs) this.#handle(input);
     for (const { protocol } of this.#window.all.values())
@@ -140,15 +144,35 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#progress();
     for (const input of inputs) if (input.t === 'read') this.#read(input.ticket, input.level);
     for (const agreement of this.#window.all.values()) this.#reportContradictions(agreement);
-    this.#outbox.flush(this.#fx, this.#window.all, hasStateRequests(this.#options));
+    this.#outbox.flush(this.#fx, this.#window.all, hasStateRequests(this.#options), this.#lifetimes);
     if (this.#statusTimer.poll(this.#now, this.#busy)) this.#peers.sendStatus('all');
     return this.#fx.take();
+  }
+
+  #advanceLifetimes(wall: Micros | undefined): void {
+    if (this.#lifetimes === null) return;
+    this.#lifetimes.advance(this.#now, wall);
+    if (this.#output !== null) this.#lifetimes.settle(this.#output, this.#window.oldest);
+    if (this.#lifetimes.ownReadingMs === 0) this.#readings.dropLatest();
+  }
+
+  /** Whether so many inputs of an output have expired that it need not lie among the live readings. */
+  #isOutdated(output: Output): boolean {
+    return (this.#lifetimes?.expiredInputs(output) ?? 0) > this.#options.committee.f;
+  }
+
+  /** Whether an input of the last output has expired, and enough members have a live reading to agree without it. */
+  get #needsRefresh(): boolean {
+    const [output, lifetimes, { n, f }] = [this.#output, this.#lifetimes, this.#options.committee];
+    if (output === null || lifetimes === null || this.#stop.frozen) return false;
+    return lifetimes.expiredInputs(output) > 0 && lifetimes.live(output.round).length >= n - f;
   }
 
   /** Runs in the first step after a start. Redelivers the last output, which the application may have missed. */
   #start(): void {
     this.#started = true;
-    if (this.#output !== null) this.#fx.deliver(decisionOf(this.#options, this.#output, null));
+    if (this.#output !== null && !this.#isOutdated(this.#output))
+      this.#fx.deliver(decisionOf(this.#options, this.#output, null));
     if (this.#stop.sealed) this.#emitSealed();
   }
 
@@ -160,20 +184,24 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     else if (input.t === 'request') this.#request(input);
   }
 
-  #request(input: RequestInput): void {
-    const { ticket } = input;
-    const state: SeriesState = {
+  get #state(): SeriesState {
+    return {
       options: this.#options,
       readings: this.#readings,
       restored: this.#restored,
+      lifetimes: this.#lifetimes,
       outbox: this.#outbox,
       output: this.#output,
       present: this.#window.current?.present ?? [],
       last: Math.max(this.#window.last, this.#claims.provenLast),
       isFrozen: this.#stop.frozen,
     };
+  }
+
+  #request(input: RequestInput): void {
+    const { ticket } = input;
     this.#fx.open(ticket);
-    const result = serveRequest(state, input);
+    const result = serveRequest(this.#state, input);
     if (result.type === 'refusal') this.#fx.reject(ticket, result.reason, null, result.detail);
     else this.#outbox.answer(this.#fx, { ticket, outcome: { kind: 'result', position: this.#position, result } });
     if (result.type === 'import') this.#statusTimer.sendNow(this.#now);
@@ -198,9 +226,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   /** Serves a read. It runs after the step's other inputs, so that it includes everything this node has delivered. */
   #read(ticket: Ticket, level: ReadLevel): void {
     this.#fx.open(ticket);
-    const restore = this.#restored.at(this.#position.round);
-    const value = restore === null ? this.#output?.value : encodePoint(restore.point);
-    const values = value === undefined ? [] : [value];
+    const result = trustedResult(this.#state);
+    const values =
+      result === null ? [] : [result.status === 'agreed' ? this.#output!.value : encodePoint(result.point)];
     if (!this.descriptor.reads.includes(level)) this.#fx.reject(ticket, 'unsupported');
     else this.#fx.resolve(ticket, { kind: 'values', position: this.#position, values });
   }
@@ -215,6 +243,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       window: this.#window,
       claims: this.#claims,
       restored: this.#restored,
+      lifetimes: this.#lifetimes,
       outbox: this.#outbox,
       statusTimer: this.#statusTimer,
       stop: this.#stop,
@@ -264,14 +293,21 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     const output = { round: window.last + 1, value, contributors: window.current?.contributors ?? [] };
     window.last = output.round;
     this.#setOutput(output);
-    if (output.contributors.includes(this.#options.committee.self)) this.#readings.noteCounted();
-    const done = this.#readings.finish();
-    this.#fx.deliver(decisionOf(this.#options, output, done));
-    if (done !== null) this.#fx.resolve(done.ticket, { kind: 'committed', position: this.#position });
+    this.#lifetimes?.settle(output, window.oldest);
+    // The agreement may have waited for its last reading until the others expired. A client then waits for the next.
+    if (this.#isOutdated(output)) this.#readings.putBack();
+    else this.#deliver(output);
     this.#pauseUntil = this.#now + this.#options.settings.pauseMs * 1000;
     this.#statusTimer.noteProgress();
     this.#forget();
     return true;
+  }
+
+  #deliver(output: Output): void {
+    if (output.contributors.includes(this.#options.committee.self)) this.#readings.noteCounted();
+    const done = this.#readings.finish();
+    this.#fx.deliver(decisionOf(this.#options, output, done));
+    if (done !== null) this.#fx.resolve(done.ticket, { kind: 'committed', position: this.#position });
   }
 
   #forget(): void {
@@ -282,17 +318,21 @@ export class AgreementSeries implements ConsensusMechanism<G> {
 
   /**
    * Joins the next agreement. This member joins at once if a client reading is waiting, or if its latest reading has
-   * attempts left. Otherwise it joins when other members have begun the agreement and `pauseMs` has passed since the
-   * previous one. A member that has never had a reading only observes.
+   * attempts left. Otherwise it joins when other members have begun the agreement or the result needs a refresh, and
+   * `pauseMs` has passed since the previous one. A member without a live reading only observes.
    */
   #join(): void {
     const { current, last } = this.#window;
     if (this.#stop.sealed || current?.joined === true) return;
     if (this.#readings.latest === null && this.#readings.waiting === 0) return current?.observe?.();
-    const begun = current?.begun === true && this.#now >= this.#pauseUntil;
-    if (!begun && this.#readings.waiting === 0 && this.#readings.attempts === 0) return;
+    const isDue = (current?.begun === true || this.#needsRefresh) && this.#now >= this.#pauseUntil;
+    if (!isDue && this.#readings.waiting === 0 && this.#readings.attempts === 0) return;
     const reading = this.#readings.take();
-    if (reading !== null) this.#outbox.remember(writes.latest(reading.bytes));
+    if (reading !== null) {
+      this.#outbox.remember(writes.latest(reading.bytes));
+      this.#lifetimes?.renewOwn();
+    }
+    this.#lifetimes?.useOwn(last + 1);
     this.#window.open(last + 1).protocol.join(this.#now, this.#readings.latest!);
     this.#statusTimer.noteProgress();
   }
@@ -399,6 +439,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     state.data(this.#contradictions);
     this.#window.writeTo(state);
     this.#restored.writeTo(state);
+    this.#lifetimes?.writeTo(state);
     const parts = [this.#fx, this.#readings, this.#claims, this.#stop, this.#peers, this.#outbox, this.#statusTimer];
     for (const part of parts) part.writeTo(state);
     return state.digest();
@@ -412,6 +453,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     copy.#claims = this.#claims.clone();
     copy.#stop = this.#stop.clone();
     copy.#restored = this.#restored.clone();
+    copy.#lifetimes = this.#lifetimes?.clone() ?? null;
     copy.#output = this.#output;
     copy.#outbox = this.#outbox.clone();
     copy.#statusTimer = this.#statusTimer.clone();
