@@ -60,5 +60,6 @@ it('a reading from the library, REST or the command line expires, and a new epoc
     await first.cli(`migrate start --to ${mechanism} --protocol-config {"readingTtlSeconds":86400}`);
     await expectResult(first, { status: 'restored', value: [1, 2] });
     for (const member of members) await expectResult(member, { status: 'waiting', value: null });
+    expect((await first.run('read value')).stdout).toBe('');
   });
 });
