@@ -11,12 +11,19 @@ const firstLink = (item) => item.link ?? firstLink(item.items[0]);
 /** Browsers enforce that the site loads nothing from other hosts. VitePress needs inline scripts and `Function`. */
 const POLICY = "default-src 'self' data: 'unsafe-inline' 'unsafe-eval'";
 
+/** VitePress sends these functions to the browser as text, so they can use nothing else from this file. */
 const miniSearch = {
   searchOptions: {
     combineWith: 'AND',
-    // A number that is one digit off is another error code.
+    // A query with an error code, however it is spelled and even within a pasted message, is a search for that code.
+    tokenize: (query) => /\b(hs)[\s\p{Pd}_]?(\d+)/iu.exec(query)?.slice(1) ?? query.split(/[\s\p{P}]+/u),
+    // A number that is one digit off, or is only the start of a code, means something else.
     fuzzy: (term) => (/\d/.test(term) ? false : 0.2),
-    boostDocument: (id) => (/\/(errors|reference|benchmarks|runtime|CHANGELOG|changelog)\b/.test(id) ? 0.4 : 1),
+    prefix: (term, place, terms) => !/^\d+$/.test(term) || terms[place - 1] === 'hs',
+    boostDocument: (id, term, { title }) => {
+      if (id.includes('/errors/HS-') && title.startsWith(`HS-${term}:`)) return 1000;
+      return /\/(errors|reference|benchmarks|runtime|CHANGELOG|changelog)\b/.test(id) ? 0.4 : 1;
+    },
   },
 };
 

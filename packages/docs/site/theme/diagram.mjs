@@ -1,6 +1,11 @@
 import { useData, withBase } from 'vitepress';
 import { h, onMounted, ref, watch } from 'vue';
 
+/** A diagram shrinks to fit the page until its labels have 12 px instead of 16 px. Beyond that it scrolls. */
+const MIN_SCALE = 0.75;
+/** By default, a long label pushes the participants apart. */
+const sequence = { wrap: true, width: 110, actorMargin: 20, diagramMarginX: 10 };
+
 let loading;
 let count = 0;
 
@@ -22,11 +27,17 @@ export const Diagram = {
     const svg = ref(null);
     const draw = async () => {
       const mermaid = await loadMermaid();
-      mermaid.initialize({ startOnLoad: false, securityLevel: 'strict', theme: isDark.value ? 'dark' : 'neutral' });
+      const theme = isDark.value ? 'dark' : 'neutral';
+      mermaid.initialize({ startOnLoad: false, securityLevel: 'strict', theme, sequence });
       svg.value = (await mermaid.render(`diagram-${count++}`, source)).svg;
     };
     onMounted(draw);
     watch(isDark, draw);
-    return () => (svg.value === null ? h('pre', source) : h('figure', { class: 'diagram', innerHTML: svg.value }));
+    return () => {
+      if (svg.value === null) return h('pre', source);
+      const [, width] = /viewBox="\S+ \S+ (\S+)/.exec(svg.value);
+      const style = { '--min-width': `${width * MIN_SCALE}px` };
+      return h('figure', { class: 'diagram', tabindex: 0, style, innerHTML: svg.value });
+    };
   },
 };
