@@ -111,7 +111,7 @@ export const PACKAGES: readonly PackageRules[] = [
   ),
   rules(6, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
   rules(9, 'packages/services/rollout', 'base network api', 'rolldown'),
-  rules(5, 'packages/services/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
+  rules(5, 'packages/services/agents', 'base', '@nats-io/transport-node @nats-io/jetstream @prometheus-io/client'),
   rules(8, 'packages/runtime/etcd-api', 'base network host access kv-model', '@grpc/grpc-js @bufbuild/protobuf'),
   rules(
     8,

@@ -169,7 +169,7 @@ export const LIMITS = {
   agentPayloadBytes: 256 * KIB,
   /** Agents in one page of a listing. */
   agentPageSize: 200,
-  /** Unhandled messages in one agent's mailbox, and their size in all mailboxes of a gateway. */
+  /** Unhandled messages in one agent's mailbox, and their size in all mailboxes. One may take an eighth of that. */
   agentMailboxMessages: 1024,
   gatewayMailboxBytes: 64 * MIB,
   /** Messages that a gateway has not yet handed to other gateways. */

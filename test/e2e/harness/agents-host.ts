@@ -6,7 +6,7 @@ import { NodeHost } from './nodes.ts';
 export const PAGE = 'packages/docs/applications/agents.md';
 export const EXAMPLE = 'packages/examples/src/agent-signatures';
 
-/** Creates an installation with the manual's program in `page.mts` and the example in `example.mts`. */
+/** Creates an installation with the manual's programs, `page.mts` and `worker.mts`, and the example `example.mts`. */
 export async function createAgentsHost(): Promise<NodeHost> {
   const host = await NodeHost.create();
   mkdirSync(join(host.folder, 'node_modules/@hypersync'), { recursive: true });
@@ -16,5 +16,6 @@ export async function createAgentsHost(): Promise<NodeHost> {
     .replaceAll('@hypersync/', '@hypersync/runtime/');
   writeFileSync(join(host.folder, 'example.mts'), example);
   writeFileSync(join(host.folder, 'page.mts'), blocksOf(PAGE, 'In one process', 'ts')[0]!);
+  writeFileSync(join(host.folder, 'worker.mts'), blocksOf(PAGE, 'Deploy a worker', 'ts')[0]!);
   return host;
 }

@@ -1,7 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
+import { openGateway } from '../../../packages/services/agents/src/index.ts';
 import { NatsServer } from '../../../packages/services/agents/test/nats-server.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
 import { createAgentsHost, EXAMPLE, PAGE } from '../harness/agents-host.ts';
 import { blocksOf, runScript } from '../harness/manual.ts';
 import type { NodeHost } from '../harness/nodes.ts';
@@ -31,6 +34,21 @@ describe('installed agents on NATS', () => {
     expect(readFileSync(join(host.folder, 'received.log'), 'utf8')).toContain('worker-1: direct from ops: hello');
   });
 
+  it("run the manual's worker, which serves metrics and drains when it is terminated", async () => {
+    const port = await freePort();
+    const env = { NATS_URL: server.url, METRICS_PORT: String(port) };
+    await using worker = new BackgroundProcess(process.execPath, ['worker.mts'], { cwd: host.folder, env });
+    await worker.until('resizer-1 online');
+    expect(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).toContain('hypersync_gateway_agents 1');
+    const sender = await openGateway({ nats: { servers: [server.url] }, timeoutMs: 60_000 });
+    const replies = Array.from({ length: 5 }, () => sender.request('resizer-1', 'abc').then(String));
+    await sender.send('resizer-1', 'acknowledged after the requests');
+    worker.child.kill('SIGTERM');
+    expect(new Set(await Promise.all(replies))).toEqual(new Set(['resized 3 bytes']));
+    expect(await worker.closed).toMatchObject({ code: 0 });
+    await sender.close();
+  });
+
   it('collect a multi-signature, in process and over NATS', async () => {
     const stdout = blocksOf(`${EXAMPLE}/README.md`, 'Run it', 'text')[0];
     const runs = await Promise.all(['', server.url].map((url) => runScript(host, `node example.mts ${url}`)));
@@ -48,7 +66,7 @@ describe('installed agents on NATS', () => {
       types: ['node'],
       typeRoots: [join(MODULES, '@types')],
     };
-    const files = ['page.mts', 'example.mts', 'misuse.mts'];
+    const files = ['page.mts', 'worker.mts', 'example.mts', 'misuse.mts'];
     writeFileSync(join(host.folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
     expect(await run(join(MODULES, '.bin/tsc'), ['-p', host.folder])).toMatchObject({ code: 0, stdout: '' });
   });

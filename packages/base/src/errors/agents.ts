@@ -12,7 +12,7 @@ export const AGENTS_ERRORS = {
   'HS-2701': {
     title: 'Agent ID is already registered',
     cause: 'An online agent has this ID. The first registration stays in effect.',
-    hint: 'Choose another ID, or stop the other agent. The IDs of a crashed gateway become free when its presence expires.',
+    hint: 'Choose another ID, or stop the other agent. The IDs of a gateway that hangs, or whose host has failed, become free when its presence expires.',
     exit: 75,
     http: 409,
   },
@@ -75,10 +75,17 @@ export const AGENTS_ERRORS = {
   },
   'HS-2710': {
     title: 'Agent registration was lost',
-    cause: "The gateway's presence expired, and the agent's ID was registered elsewhere or removed in the meantime.",
+    cause: "The gateway's presence lapsed, and the agent's ID was registered elsewhere or removed in the meantime.",
     hint: 'Check why the gateway lost contact with NATS. Register the agent again if it should run here.',
     exit: 75,
     http: 409,
+  },
+  'HS-2711': {
+    title: 'Accepted agent messages were abandoned',
+    cause: 'An agent was unregistered or its gateway was closed, and its handler did not finish its messages in time.',
+    hint: "Raise the gateway's drainTimeoutMs, or find out why the handler hangs. The abandoned messages are lost.",
+    exit: 75,
+    http: 503,
   },
 } as const satisfies ErrorTable;
 
@@ -95,4 +102,5 @@ export const AGENTS_CODES = {
   gatewayOptionsInvalid: 'HS-2708',
   gatewayClosed: 'HS-2709',
   agentRegistrationLost: 'HS-2710',
+  agentMessagesAbandoned: 'HS-2711',
 } as const satisfies Record<string, keyof typeof AGENTS_ERRORS>;

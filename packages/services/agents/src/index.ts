@@ -11,11 +11,13 @@ export type {
   AgentPage,
   AgentQuery,
   AgentSpec,
+  CloseReceipt,
   GatewayOptions,
   GroupReceipt,
   NatsOptions,
   Payload,
   RequestOptions,
   SendOptions,
+  AgentWatchOptions,
 } from './core/types.ts';
 export { openGateway } from './open-gateway.ts';

@@ -1,7 +1,9 @@
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { AgentHost } from './core/agent-host.ts';
 import { checkInteger, MAX_TIMEOUT_MS } from './core/checks.ts';
+import { Gateway } from './core/gateway.ts';
 import type { AgentGateway, GatewayOptions } from './core/types.ts';
-import { LocalGateway } from './local-gateway.ts';
+import { LocalNetwork } from './local-network.ts';
 
 const GATEWAY_OPTIONS: OptionRules<GatewayOptions> = {
   nats: {
@@ -18,6 +20,7 @@ const GATEWAY_OPTIONS: OptionRules<GatewayOptions> = {
     replicas: 'number?',
   },
   timeoutMs: 'number?',
+  drainTimeoutMs: 'number?',
   onError: 'function?',
 };
 
@@ -28,9 +31,11 @@ const GATEWAY_OPTIONS: OptionRules<GatewayOptions> = {
  */
 export async function openGateway(options: GatewayOptions = {}): Promise<AgentGateway> {
   checkOptions('openGateway', options, GATEWAY_OPTIONS);
-  const { nats, timeoutMs = 5000, onError = (error) => process.emitWarning(error) } = options;
+  const { nats, timeoutMs = 5000, drainTimeoutMs = 20_000, onError = (error) => process.emitWarning(error) } = options;
   checkInteger(timeoutMs, 'The timeout in ms', 1, MAX_TIMEOUT_MS);
-  if (nats === undefined) return new LocalGateway({ timeoutMs, onError });
-  const { NatsGateway } = await import('./nats/nats-gateway.ts');
-  return NatsGateway.open(nats, { timeoutMs, onError });
+  checkInteger(drainTimeoutMs, 'The drain timeout in ms', 0, MAX_TIMEOUT_MS);
+  const host = new AgentHost({ timeoutMs, drainTimeoutMs, onError });
+  if (nats === undefined) return new Gateway(host, new LocalNetwork(host));
+  const { NatsNetwork } = await import('./nats/nats-network.ts');
+  return new Gateway(host, await NatsNetwork.open(nats, host));
 }

@@ -1,5 +1,6 @@
 import { codes, LIMITS } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { GatewayOptions } from '../src/index.ts';
 import { NatsServer } from './nats-server.ts';
 import { CONTRACTS, codeOf, ignore, open, range } from './gateway-contract.ts';
 
@@ -11,8 +12,11 @@ describe('gateways on NATS', () => {
   const user = `{ user: app, password: secret, permissions: { publish: ${allowed}, subscribe: ${allowed} } }`;
   beforeAll(async () => void (server = await NatsServer.start(`authorization { users: [${user}] }`)));
   afterAll(() => server.kill());
-  const pair = () =>
-    open({ nats: { servers: [server.url], user: 'app', password: 'secret', namespace: `n${namespaces++}` } });
+  const pair = (options: GatewayOptions = {}) =>
+    open({
+      ...options,
+      nats: { servers: [server.url], user: 'app', password: 'secret', namespace: `n${namespaces++}` },
+    });
   for (const contract of CONTRACTS) contract(pair);
 
   it('keeps the agents of a closed gateway as offline, until they are taken over or removed', async () => {
@@ -27,6 +31,22 @@ describe('gateways on NATS', () => {
     await b.register({ id: 'x' }, ignore);
     expect(await b.unregister('y')).toBe(true);
     expect((await b.find()).agents).toMatchObject([{ id: 'x', gateway: b.id }]);
+  });
+
+  it('gives an ID to a successor when the closing gateway has drained, and no earlier', async () => {
+    const { a, b } = await pair();
+    const gate = Promise.withResolvers<void>();
+    const steps: string[] = [];
+    await b.register({ id: 'other' }, ignore);
+    await a.register({ id: 'w', groups: ['g'] }, () => gate.promise.then(() => steps.push('drained')));
+    await b.send('w', '');
+    const closed = a.close();
+    const registered = b.register({ id: 'w' }, ignore).then(() => steps.push('registered'));
+    expect(await b.publish('g', '')).toEqual({ delivered: 0, dropped: 1, unreachable: [] });
+    expect(await codeOf(b.send('w', ''))).toBe(codes.agentOffline);
+    gate.resolve();
+    await Promise.all([closed, registered]);
+    expect(steps).toEqual(['drained', 'registered']);
   });
 
   it('bounds the outgoing queue', async () => {

@@ -1,11 +1,16 @@
+import { once } from 'node:events';
+import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
+import { pipeline } from 'node:stream';
 import { codes, fromUtf8, type HyperSyncError } from '@hypersync/base';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect, millis, type Msg } from '@nats-io/transport-node';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openGateway, type AgentGateway, type NatsOptions } from '../src/index.ts';
+import { decodeBatch, encodeBatch } from '../src/nats/batch.ts';
 import { Directory } from '../src/nats/directory.ts';
 import { Subjects } from '../src/nats/subjects.ts';
+import { BackgroundProcess } from '../../../../test/harness/process.ts';
 import { NatsServer } from './nats-server.ts';
 
 const PATIENT = { timeout: 30_000, interval: 50 };
@@ -17,9 +22,13 @@ async function serve(settings = '', port?: number): Promise<NatsServer> {
   return server;
 }
 
-async function open({ url }: NatsServer, options: Partial<NatsOptions> = {}, errors: HyperSyncError[] = []) {
+async function open(
+  { url }: Pick<NatsServer, 'url'>,
+  options: Partial<NatsOptions> = {},
+  errors: HyperSyncError[] = [],
+) {
   const gateway = await openGateway({ nats: { servers: [url], ...options }, onError: (error) => errors.push(error) });
-  onTestFinished(() => gateway.close());
+  onTestFinished(async () => void (await gateway.close()));
   return gateway;
 }
 
@@ -88,6 +97,81 @@ describe('when NATS loses its store', () => {
     const { streams } = await administer(server);
     for (const name of [subjects.registryStream, subjects.presenceStream]) await streams.delete(name);
     expect((await gateway.find()).agents).toEqual([]);
+  });
+});
+
+/** Forwards connections to a server, except while it is cut. */
+async function relayTo({ url }: NatsServer) {
+  const sockets: Socket[] = [];
+  let isCut = false;
+  const relay = createServer((socket) => {
+    if (isCut) return void socket.destroy();
+    sockets.push(socket);
+    pipeline(socket, createConnection(Number(new URL(url).port), '127.0.0.1'), socket, () => {});
+  });
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void relay.close());
+  const setCut = (value: boolean): void => {
+    isCut = value;
+    for (const socket of sockets.splice(0)) socket.destroy();
+  };
+  return { url: `nats://127.0.0.1:${(relay.address() as AddressInfo).port}`, setCut };
+}
+
+describe('long before a presence expires', () => {
+  const LONG_TTL = { presenceTtlMs: 3_600_000 };
+  const TAKEN = { code: codes.agentIdTaken };
+
+  it('the IDs of a killed process are free, but not those of one that runs or stands still', async () => {
+    const server = await serve();
+    const successor = await open(server, LONG_TTL);
+    const program = `${import.meta.dirname}/gateway-process.ts`;
+    await using worker = new BackgroundProcess(process.execPath, [program, server.url, 'a', 'b', 'c']);
+    await worker.until('ready');
+    const take = (id: string) => successor.register({ id }, () => 'successor');
+    await expect(take('a')).rejects.toMatchObject(TAKEN);
+    worker.child.kill('SIGSTOP');
+    await expect(take('a')).rejects.toMatchObject(TAKEN);
+    await worker.stop('SIGKILL');
+    await Promise.all(['a', 'b'].map(take));
+    expect(await ask(successor, 'a')).toBe('successor');
+    expect(await successor.lookup('c')).toMatchObject({ presence: 'offline' });
+  });
+
+  it('a gateway that was only disconnected gives up the ID that was taken, and keeps its others', async () => {
+    const server = await serve();
+    const [relay, errors] = [await relayTo(server), [] as HyperSyncError[]];
+    const first = await open(relay, LONG_TTL, errors);
+    const [second, sender] = [await open(server), await open(server)];
+    for (const id of ['kept', 'taken']) await first.register({ id }, () => 'first');
+    expect(await ask(sender, 'taken')).toBe('first');
+    relay.setCut(true);
+    await second.register({ id: 'taken' }, () => 'second');
+    relay.setCut(false);
+    // The sender still remembers the route to the first gateway.
+    expect([await ask(sender, 'kept'), await ask(sender, 'taken')]).toEqual(['first', 'second']);
+    expect(errors).toMatchObject([{ code: codes.agentRegistrationLost, details: { id: 'taken' } }]);
+  });
+
+  it('a gateway of 0.5.0 gets requests, and keeps its IDs because it would not notice their loss', async () => {
+    const server = await serve();
+    const gateway = await open(server, LONG_TTL);
+    const { connection } = await administer(server);
+    const old = 'f'.repeat(24);
+    await connection.request(subjects.presence(old));
+    await connection.request(subjects.agent('a'), JSON.stringify({ gateway: old, capabilities: [], groups: [] }));
+    await expect(gateway.register({ id: 'a' }, () => {})).rejects.toMatchObject(TAKEN);
+    connection.subscribe(subjects.inbox(old), {
+      callback: (_, batch) => {
+        const { messages } = decodeBatch(batch.data);
+        batch.respond(JSON.stringify(messages.map(() => 'accepted')));
+        const replies = messages.map((request) => ({ ...request, kind: 'reply' as const }));
+        if (replies.length > 0)
+          connection.publish(subjects.inbox(gateway.id), encodeBatch({ gateway: old, sequence: 1, messages: replies }));
+      },
+    });
+    await connection.flush();
+    expect(fromUtf8(await gateway.request('a', 'echo'))).toBe('echo');
   });
 });
 

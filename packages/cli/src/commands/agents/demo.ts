@@ -21,10 +21,12 @@ export async function demo({ report }: Context): Promise<number> {
   say('found', `${agents.length} agents can translate.`);
   say('replied', `Reply to a request: ${fromUtf8(await gateway.request(agents[0]!.id, 'hello'))}`);
   say('published', `A message to zone-1 reached ${(await gateway.publish('zone-1', 'pause')).delivered} agents.`);
-  await gateway.register({ id: 'stuck' }, () => new Promise(() => undefined));
+  const stuck = Promise.withResolvers<void>();
+  await gateway.register({ id: 'stuck' }, () => stuck.promise);
   const sent = await Promise.allSettled(Array.from({ length: 2000 }, () => gateway.send('stuck', 'work')));
   const refused = sent.filter(({ status }) => status === 'rejected').length;
   say('backpressure', `A stuck agent's mailbox accepted ${sent.length - refused} messages and refused ${refused}.`);
+  stuck.resolve();
   await gateway.close();
   return 0;
 }

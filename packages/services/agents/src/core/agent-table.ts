@@ -1,5 +1,6 @@
 import type { CheckedQuery, Profile } from './checks.ts';
-import type { AgentHandler, AgentMessage } from './types.ts';
+import type { Delivery } from './delivery.ts';
+import type { AgentHandler } from './types.ts';
 
 const SHARDS = 256;
 
@@ -14,18 +15,11 @@ export function shardOf(id: string): number {
 export const inPageOrder = (a: { readonly id: string }, b: { readonly id: string }): number =>
   shardOf(a.id) - shardOf(b.id) || (a.id < b.id ? -1 : 1);
 
-/** Receives the outcome of a request. */
-export type Respond = (outcome: Outcome) => void;
-
-/** The handler's reply to a request, or the reason why the handler failed. */
-export type Outcome =
-  | { readonly kind: 'reply'; readonly payload: Uint8Array }
-  | { readonly kind: 'failure'; readonly reason: string };
-
-/** A message in a mailbox. A request has a `respond` function. */
-export interface Delivery {
-  readonly message: AgentMessage;
-  readonly respond: Respond | undefined;
+/** The unhandled messages of one agent. The first is the one that its handler has. */
+export interface Mailbox {
+  readonly agent: HostedAgent;
+  readonly queue: Delivery[];
+  bytes: number;
 }
 
 /** A messaging agent that is registered on this gateway. */
@@ -33,8 +27,8 @@ export interface HostedAgent {
   readonly id: string;
   readonly profile: Profile;
   readonly handler: AgentHandler;
-  /** The unhandled messages. An idle agent has no queue. */
-  mailbox: Delivery[] | null;
+  /** An idle agent has no mailbox. */
+  mailbox: Mailbox | null;
 }
 
 type Index = Map<string, Set<HostedAgent>>;
@@ -53,6 +47,10 @@ export class AgentTable {
   #shards = emptyShards();
   readonly #profiles = new Map<string, { readonly profile: Profile; users: number }>();
 
+  get size(): number {
+    return this.#shards.reduce((sum, { agents }) => sum + agents.size, 0);
+  }
+
   get(id: string): HostedAgent | undefined {
     return this.#shards[shardOf(id)]!.agents.get(id);
   }
@@ -69,16 +67,16 @@ export class AgentTable {
     addTo(shard.groups, shared.profile.groups, agent);
   }
 
-  remove(id: string): boolean {
+  remove(id: string): HostedAgent | undefined {
     const shard = this.#shards[shardOf(id)]!;
     const agent = shard.agents.get(id);
-    if (agent === undefined) return false;
+    if (agent === undefined) return undefined;
     shard.agents.delete(id);
     removeFrom(shard.capabilities, agent.profile.capabilities, agent);
     removeFrom(shard.groups, agent.profile.groups, agent);
     const key = keyOf(agent.profile);
     if (--this.#profiles.get(key)!.users === 0) this.#profiles.delete(key);
-    return true;
+    return agent;
   }
 
   /** Returns the agents of a page and, if there is one, the first agent of the next page. */

@@ -1,7 +1,7 @@
 /** @file Validates what callers pass to a gateway. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
-import type { AgentQuery, AgentSpec, Payload, RequestOptions, SendOptions } from './types.ts';
+import type { AgentQuery, AgentSpec, Payload, RequestOptions, SendOptions, AgentWatchOptions } from './types.ts';
 
 export const MAX_TIMEOUT_MS = 3_600_000;
 
@@ -68,6 +68,8 @@ export function checkQuery(query: AgentQuery): CheckedQuery {
   checkInteger(limit, 'The page size', 1, LIMITS.agentPageSize);
   return { capability, after, limit };
 }
+
+export const WATCH_OPTIONS: OptionRules<AgentWatchOptions> = { capability: 'any', signal: 'signal?' };
 
 export function checkHandler(handler: unknown): void {
   if (typeof handler !== 'function') throw new HyperSyncError(codes.invalidUsage, 'A handler must be a function.');

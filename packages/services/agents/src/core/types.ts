@@ -32,6 +32,11 @@ export interface AgentMessage {
   readonly group: string | null;
   /** The members of a group share these bytes, so a handler must not change them. */
   readonly payload: Uint8Array;
+  /**
+   * Aborts when the caller of a request stops waiting, or when a drain runs out of time. It is a getter, so a copy of
+   * the message does not have it.
+   */
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -62,10 +67,23 @@ export interface AgentPage {
 export interface GroupReceipt {
   /** Members whose mailbox accepted the message. */
   readonly delivered: number;
-  /** Members whose mailbox was full. */
+  /** Members whose mailbox was full, or whose gateway was closing. */
   readonly dropped: number;
   /** Online gateways that did not acknowledge the message. Their members may or may not receive it. */
   readonly unreachable: readonly string[];
+}
+
+/** The filter and the end of `watch`. */
+export interface AgentWatchOptions {
+  readonly capability?: string | undefined;
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The result of `close`. */
+export interface CloseReceipt {
+  /** Accepted messages that were not handled within `drainTimeoutMs`. */
+  readonly abandoned: number;
 }
 
 export interface SendOptions {
@@ -80,28 +98,41 @@ export interface RequestOptions extends SendOptions {
 /** Hosts agents and routes their messages. Every message is delivered at most once. */
 export interface AgentGateway {
   readonly id: string;
-  /** Registers an agent on this gateway. Rejects with HS-2701 if an online agent has the ID. */
+  /**
+   * Registers an agent on this gateway. Takes the ID from a gateway that has crashed, and waits for one that is
+   * closing. Rejects with HS-2701 if a running agent has the ID.
+   */
   register(agent: AgentSpec, handler: AgentHandler): Promise<void>;
   /**
-   * Removes an agent of this gateway or an offline agent, and resolves to whether it existed. Messages that its mailbox
-   * has accepted are still handled. Rejects with HS-2701 if the agent is online on another gateway.
+   * Removes an agent of this gateway or an offline agent, and resolves to whether it existed. It first drains the
+   * agent's mailbox, as `close` does. Rejects with HS-2701 if the agent is online on another gateway.
    */
   unregister(id: string): Promise<boolean>;
   lookup(id: string): Promise<AgentInfo | null>;
   /** Lists online agents in a stable order that is not alphabetical. */
   find(query?: AgentQuery): Promise<AgentPage>;
   /**
+   * Yields the online agents, and then each agent that arrives or leaves, with its new `presence`. Changes that cancel
+   * each other within moments may be skipped. It ends when the gateway closes.
+   */
+  watch(options?: AgentWatchOptions): AsyncIterableIterator<AgentInfo>;
+  /**
    * Resolves when the agent's mailbox has accepted the message. Accepted messages from one gateway to one agent are
    * handled in the order of the calls. HS-2702, HS-2703 and HS-2704 mean that nothing was delivered; after HS-2705 the
    * outcome is unknown.
    */
   send(to: string, payload: Payload, options?: SendOptions): Promise<void>;
-  /** Sends a message like `send`, and resolves to the handler's reply. */
+  /** Sends a message like `send`, and resolves to the handler's reply. A request that has timed out is not started. */
   request(to: string, payload: Payload, options?: RequestOptions): Promise<Uint8Array>;
   /** Offers a message to each online member of a group. Group messages from one gateway keep their order. */
   publish(group: string, payload: Payload, options?: SendOptions): Promise<GroupReceipt>;
-  /** Takes this gateway's agents offline, discards their unhandled messages and fails the open requests. */
-  close(): Promise<void>;
+  /** Resolves to this gateway's metrics in the Prometheus text format. */
+  metrics(): Promise<string>;
+  /**
+   * Refuses new messages, handles the accepted ones, takes the agents offline and fails the requests that are still
+   * open. Messages that are left after `drainTimeoutMs` are discarded, and reported to `onError` as HS-2711.
+   */
+  close(): Promise<CloseReceipt>;
 }
 
 /** How to reach NATS. Credentials and certificates are given as content, not as paths. */
@@ -130,6 +161,8 @@ export interface GatewayOptions {
   readonly nats?: NatsOptions | undefined;
   /** Timeout for a reply and for each exchange with NATS, in ms. @default 5000 */
   readonly timeoutMs?: number | undefined;
+  /** How long `close` and `unregister` wait for accepted messages to be handled, in ms. @default 20000 */
+  readonly drainTimeoutMs?: number | undefined;
   /** Receives errors that no call can report, such as a failed handler. The default emits a process warning. */
   readonly onError?: ((error: HyperSyncError) => void) | undefined;
 }

@@ -1,11 +1,18 @@
 import { randomUUID } from 'node:crypto';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
-import { JetStreamApiCodes, jetstreamManager, type JetStreamClient, type JetStreamManager } from '@nats-io/jetstream';
+import {
+  JetStreamApiCodes,
+  jetstreamManager,
+  type JetStreamClient,
+  type JetStreamManager,
+  type StoredMsg,
+} from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { checkSpec, type Profile } from '../core/checks.ts';
 import { idTaken } from '../core/errors.ts';
 import type { AgentInfo } from '../core/types.ts';
 import { unavailable } from './connection.ts';
+import { livenessAt } from './liveness.ts';
 import { hasCode, Streams, type StreamOptions } from './streams.ts';
 import { isGatewayId, type Subjects } from './subjects.ts';
 
@@ -14,6 +21,17 @@ type Registration = Profile & { readonly gateway: string; readonly sequence: num
 export interface DirectoryOptions extends StreamOptions {
   readonly timeoutMs: number;
 }
+
+/** What a gateway learns from a heartbeat. If either value is new, it may have lost IDs. */
+export interface Renewal {
+  /** A changed ID means that the registrations were lost. */
+  readonly registryId: string;
+  /** Identifies the last time that another gateway took this one for dead, if that was within the TTL. */
+  readonly revocation: number | null;
+}
+
+/** The content of a heartbeat. That of 0.5.0 is empty: it would not notice a revocation, so it keeps its full TTL. */
+const REVOCABLE = 'revocable';
 
 /**
  * The error codes of a lost compare-and-swap. From NATS 2.11 on, a replicated stream gives the second code while a
@@ -30,14 +48,18 @@ const LOST_COMPARE_AND_SWAP = [
  * leader. A call that finds a stream missing creates it again.
  */
 export class Directory {
+  readonly #connection: NatsConnection;
   readonly #manager: JetStreamManager;
   readonly #client: JetStreamClient;
   readonly #subjects: Subjects;
   readonly #streams: Streams;
+  /** The checks of other gateways that are in progress. The claims of all IDs of one gateway share a check. */
+  readonly #checks = new Map<string, Promise<boolean>>();
   #registryId: string | null = null;
   #openCalls = 0;
 
-  private constructor(manager: JetStreamManager, subjects: Subjects, streams: Streams) {
+  private constructor(connection: NatsConnection, manager: JetStreamManager, subjects: Subjects, streams: Streams) {
+    this.#connection = connection;
     this.#manager = manager;
     this.#client = manager.jetstream();
     this.#subjects = subjects;
@@ -50,7 +72,7 @@ export class Directory {
       const manager = await jetstreamManager(connection, { timeout: options.timeoutMs });
       const streams = new Streams(manager, subjects, options);
       await streams.ensure();
-      return new Directory(manager, subjects, streams);
+      return new Directory(connection, manager, subjects, streams);
     } catch (cause) {
       throw unavailable('Cannot open the agent registry in JetStream', cause);
     }
@@ -66,11 +88,12 @@ export class Directory {
       const found = await this.#read(id);
       if (found === null) return null;
       const { capabilities, groups, gateway } = found;
-      return { id, capabilities, groups, gateway, presence: (await this.#isOnline(gateway)) ? 'online' : 'offline' };
+      const presence = (await this.#lastOn(this.#subjects.presence(gateway))) === null ? 'offline' : 'online';
+      return { id, capabilities, groups, gateway, presence };
     });
   }
 
-  /** Registers an agent for a gateway, unless another online gateway has it. */
+  /** Registers an agent for a gateway, unless another running gateway has it. */
   claim(id: string, profile: Profile, gateway: string): Promise<void> {
     return this.#call(async () => {
       if (await this.#write(id, profile, gateway, 0)) return;
@@ -95,7 +118,7 @@ export class Directory {
     });
   }
 
-  /** Deletes a registration, unless another online gateway has it. */
+  /** Deletes a registration, unless another running gateway has it. */
   release(id: string, gateway: string): Promise<boolean> {
     return this.#call(async () => {
       const found = await this.#readUnlessTaken(id, gateway);
@@ -115,18 +138,17 @@ export class Directory {
     });
   }
 
-  /**
-   * Renews a gateway's presence, and returns the registry's ID. A changed ID means that the registrations were lost.
-   * The call is exempt from the limit on open calls, so that load cannot starve it.
-   */
-  async heartbeat(gateway: string): Promise<string> {
+  /** Renews a gateway's presence. The call is exempt from the limit on open calls, so that load cannot starve it. */
+  async heartbeat(gateway: string): Promise<Renewal> {
     try {
       return await this.#withStreams(async () => {
-        await this.#client.publish(this.#subjects.presence(gateway));
+        await this.#client.publish(this.#subjects.presence(gateway), REVOCABLE);
+        const revocation = await this.#lastOn(this.#subjects.revocation(gateway));
         const registryId = await this.#identifyRegistry();
         // The gateway that created the streams again may have chosen another TTL.
         if (registryId !== this.#registryId) await this.#streams.ensure();
-        return (this.#registryId = registryId);
+        this.#registryId = registryId;
+        return { registryId, revocation: revocation?.seq ?? null };
       });
     } catch (cause) {
       throw unavailable("Cannot renew the gateway's presence", cause);
@@ -177,9 +199,36 @@ export class Directory {
     }
   }
 
-  async #isOnline(gateway: string): Promise<boolean> {
-    const query = { last_by_subj: this.#subjects.presence(gateway) };
-    return (await this.#manager.streams.getMessage(this.#subjects.presenceStream, query)) !== null;
+  #lastOn(subject: string): Promise<StoredMsg | null> {
+    return this.#manager.streams.getMessage(this.#subjects.presenceStream, { last_by_subj: subject });
+  }
+
+  /** Whether a gateway keeps its IDs. Waits for one that is closing, and ends the presence of one that is gone. */
+  async #keepsIds(gateway: string): Promise<boolean> {
+    for (;;) {
+      const heartbeat = await this.#lastOn(this.#subjects.presence(gateway));
+      if (heartbeat === null) return false;
+      if (heartbeat.string() !== REVOCABLE) return true;
+      const liveness = await livenessAt(this.#connection, this.#subjects.liveness(gateway));
+      if (liveness === 'open' || liveness === 'silent') return true;
+      if (liveness === 'gone' && (await this.#revoke(gateway, heartbeat.seq))) return false;
+    }
+  }
+
+  /**
+   * Ends a gateway's presence, unless it has sent another heartbeat. The gateway may only be disconnected. If so, it
+   * sends a heartbeat and then looks for a revocation before it serves again. This method takes the opposite order, so
+   * at least one of the two sees the other.
+   */
+  async #revoke(gateway: string, heartbeat: number): Promise<boolean> {
+    await this.#client.publish(this.#subjects.revocation(gateway));
+    try {
+      return await this.#manager.streams.deleteMessage(this.#subjects.presenceStream, heartbeat, false);
+    } catch (thrown) {
+      // The servers' releases differ in the error for a message that has been replaced.
+      if ((await this.#lastOn(this.#subjects.presence(gateway)))?.seq === heartbeat) throw thrown;
+      return false;
+    }
   }
 
   async #read(id: string): Promise<Registration | null> {
@@ -193,7 +242,11 @@ export class Directory {
 
   async #readUnlessTaken(id: string, gateway: string): Promise<Registration | null> {
     const found = await this.#read(id);
-    if (found !== null && found.gateway !== gateway && (await this.#isOnline(found.gateway))) throw idTaken(id);
+    if (found === null || found.gateway === gateway) return found;
+    const check = this.#checks.getOrInsertComputed(found.gateway, (holder) =>
+      this.#keepsIds(holder).finally(() => this.#checks.delete(holder)),
+    );
+    if (await check) throw idTaken(id);
     return found;
   }
 

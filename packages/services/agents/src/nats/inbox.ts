@@ -1,5 +1,6 @@
-import { errorFrom, type HyperSyncError } from '@hypersync/base';
+import { errorFrom } from '@hypersync/base';
 import type { AgentHost } from '../core/agent-host.ts';
+import type { Outcome } from '../core/delivery.ts';
 import { decodeBatch, type Result, type WireMessage } from './batch.ts';
 import type { Presence } from './presence.ts';
 import type { Router } from './router.ts';
@@ -11,15 +12,13 @@ export class Inbox {
   readonly #host: AgentHost;
   readonly #presence: Presence;
   readonly #router: Router;
-  readonly #onError: (error: HyperSyncError) => void;
   /** The last sequence number of each sender, least recently heard first. */
   readonly #sequences = new Map<string, number>();
 
-  constructor(host: AgentHost, presence: Presence, router: Router, onError: (error: HyperSyncError) => void) {
+  constructor(host: AgentHost, presence: Presence, router: Router) {
     this.#host = host;
     this.#presence = presence;
     this.#router = router;
-    this.#onError = onError;
   }
 
   /**
@@ -37,20 +36,21 @@ export class Inbox {
   }
 
   #accept(sender: string, message: WireMessage, isServing: boolean): Result {
-    const { kind, to, requestId, payload } = message;
+    const { kind, to, requestId, payload, deadline = null } = message;
     if (kind === 'reply' || kind === 'failure') {
       const outcome = kind === 'reply' ? { kind, payload } : { kind, reason: Buffer.from(payload).toString() };
       this.#host.requests.settle(requestId, outcome);
       return 'accepted';
     }
     if (!isServing) return 'absent';
-    if (kind === 'group') return this.#host.deliverToGroup(message);
-    if (kind === 'direct') return this.#host.deliver(message);
-    return this.#host.deliver(message, (outcome) => {
+    if (kind === 'group') return this.#host.deliverToGroup(message, sender);
+    if (kind === 'direct') return this.#host.deliver(message, sender);
+    const respond = (outcome: Outcome): void => {
       const reply = outcome.kind === 'reply' ? outcome : { kind: outcome.kind, payload: Buffer.from(outcome.reason) };
       this.#router
         .toGateway(sender, { ...reply, to: sender, from: to, requestId })
-        .catch((thrown: unknown) => this.#onError(errorFrom(thrown)));
-    });
+        .catch((thrown: unknown) => this.#host.settings.onError(errorFrom(thrown)));
+    };
+    return this.#host.deliver(message, sender, { deadline, respond });
   }
 }

@@ -1,9 +1,13 @@
 import { RequestError, type NatsConnection } from '@nats-io/transport-node';
-import { decodeResults, encodeBatch, encodedSizeOf, type Result, type WireMessage } from './batch.ts';
+import { CLOCK_HEADER, decodeResults, encodeBatch, encodedSizeOf, type Result, type WireMessage } from './batch.ts';
+import { PeerClock } from './peer-clock.ts';
 import type { Subjects } from './subjects.ts';
 
 /** The largest batch, which is half of the server's default `max_payload`. */
 const BATCH_BYTES = 512 * 1024;
+const REMEMBERED_CLOCKS = 10_000;
+
+type Results = readonly (Result | 'unknown')[] | 'absent' | 'unknown';
 
 /** A message that waits in a queue. */
 export interface Outgoing {
@@ -18,6 +22,7 @@ export interface Outgoing {
  */
 export class Links {
   readonly #queues = new Map<string, Outgoing[]>();
+  readonly #clocks = new Map<string, PeerClock>();
   readonly #connection: NatsConnection;
   readonly #subjects: Subjects;
   readonly #self: string;
@@ -43,7 +48,7 @@ export class Links {
       let bytes = 0;
       const end = queue.findIndex(({ message }) => (bytes += encodedSizeOf(message)) > BATCH_BYTES);
       const batch = queue.splice(0, end < 0 ? queue.length : end);
-      const results = await this.#exchange(gateway, batch);
+      const results = await this.#deliver(gateway, batch);
       // Queued messages for an absent agent are refused too, so that they cannot overtake the refused message on a new
       // route. If the gateway did not answer, all queued messages are refused, so that none waits for several timeouts.
       const isSilent = typeof results === 'string';
@@ -61,12 +66,39 @@ export class Links {
     this.#queues.delete(gateway);
   }
 
-  async #exchange(gateway: string, batch: readonly Outgoing[]): Promise<readonly Result[] | 'absent' | 'unknown'> {
+  /** Sends a batch without its expired requests, and with the other deadlines in the receiver's time. */
+  async #deliver(gateway: string, batch: readonly Outgoing[]): Promise<Results> {
     const messages = batch.map(({ message }) => message);
+    if (this.#clocks.size >= REMEMBERED_CLOCKS) this.#clocks.clear();
+    const clock = this.#clocks.getOrInsertComputed(gateway, () => new PeerClock());
+    if (messages.every(({ deadline }) => deadline === undefined)) return this.#exchange(gateway, messages, clock);
+
+    let now = performance.now();
+    const isLive = ({ deadline = Infinity }: WireMessage): boolean => deadline > now;
+    const needsClock = ({ deadline }: WireMessage): boolean =>
+      deadline !== undefined && !clock.isKnownFor(deadline, now);
+    if (messages.filter(isLive).some(needsClock)) {
+      // An empty batch reads the clock. If it gets no answer, none of the messages has been sent.
+      if (typeof (await this.#exchange(gateway, [], clock)) === 'string') return 'absent';
+      now = performance.now();
+    }
+    const translated = messages
+      .filter(isLive)
+      .map((one) => (one.deadline === undefined ? one : { ...one, deadline: clock.translate(one.deadline) }));
+    const results = await this.#exchange(gateway, translated, clock);
+    if (typeof results === 'string') return results;
+    let next = 0;
+    return messages.map((message) => (isLive(message) ? results[next++]! : 'unknown'));
+  }
+
+  async #exchange(gateway: string, messages: readonly WireMessage[], clock: PeerClock): Promise<Results> {
     try {
       const bytes = encodeBatch({ gateway: this.#self, sequence: ++this.#sequence, messages });
+      const sentAt = performance.now();
       const reply = await this.#connection.request(this.#subjects.inbox(gateway), bytes, { timeout: this.#timeoutMs });
-      return decodeResults(reply.string(), batch.length);
+      const reading = Number.parseFloat(reply.headers?.get(CLOCK_HEADER) ?? '');
+      clock.record(Number.isFinite(reading) ? reading : null, sentAt, performance.now());
+      return decodeResults(reply.string(), messages.length);
     } catch (thrown) {
       return thrown instanceof RequestError && thrown.isNoResponders() ? 'absent' : 'unknown';
     }

@@ -33,6 +33,10 @@ export class Router {
     this.#links = links;
   }
 
+  get isIdle(): boolean {
+    return this.#bytes === 0;
+  }
+
   /** Resolves when the agent's mailbox has accepted the message. */
   toAgent(message: WireMessage): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -16,6 +16,8 @@ export class Subjects {
    * number.
    */
   readonly registryId: string;
+  /** Where gateways announce that their agents have changed. */
+  readonly changes: string;
   readonly #prefix: string;
 
   constructor(namespace = 'default') {
@@ -26,6 +28,7 @@ export class Subjects {
     this.presenceStream = `HYPERSYNC_GATEWAYS_${namespace}`;
     this.allAgents = `${this.#prefix}.agent.*.*`;
     this.registryId = `${this.#prefix}.agent.registry.id`;
+    this.changes = `${this.#prefix}.changes`;
   }
 
   agent(id: string): string {
@@ -34,6 +37,16 @@ export class Subjects {
 
   presence(gateway: string): string {
     return `${this.#prefix}.presence.${gateway}`;
+  }
+
+  /** Where others record that they have ended a gateway's presence. It expires like a heartbeat. */
+  revocation(gateway: string): string {
+    return this.presence(`revoked-${gateway}`);
+  }
+
+  /** Where a gateway says whether it is open or closing. */
+  liveness(gateway: string): string {
+    return `${this.#prefix}.liveness.${gateway}`;
   }
 
   /** Where a gateway receives batches of messages. */
