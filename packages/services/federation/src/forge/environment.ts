@@ -226,7 +226,7 @@ function restoreRoster(record: EnvironmentRecord, deps: EnvironmentDeps): Roster
   for (const heartbeat of record.nodes) {
     const agent = stored.get(heartbeat.nodeId);
     stored.delete(heartbeat.nodeId);
-    // A database of release 0.5.0 or earlier has no times of contact. It shows only that the node was active at an event.
+    // A database of release 0.5.0 or earlier has no times of contact, so the time of an event stands in.
     const activeAt = record.since ?? deps.history(record.environment).find(() => true)?.at;
     const known = agent ?? { heartbeatAt: activeAt ? Date.parse(activeAt) : deps.clock.now(), staleSince: null };
     roster.restore({ ...known, heartbeat }, true);

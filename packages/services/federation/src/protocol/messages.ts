@@ -186,7 +186,7 @@ export interface NodeStatus extends Peer {
   /** False once the node has missed three contacts, which is long before it is stale. */
   readonly isResponsive?: boolean;
   readonly role: 'leader' | 'witness';
-  /** Whether the node's last heartbeat said that it leads, unless the node is not active or known to have lost the lease. */
+  /** Whether the node's last heartbeat said that it leads, if the node is active and may still hold the lease. */
   readonly claimsLeadership: boolean;
   readonly lastSeen: string;
   /** Absent if the agent does not report it. */
