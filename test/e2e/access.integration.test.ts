@@ -60,7 +60,7 @@ it('enforces, explains, reloads and audits the policy of the manual', async () =
 });
 
 it('signs, holds, queries and exports the audit log as the manual shows', async () => {
-  const [prepare, use] = blocksOf(AUDIT, 'Example') as [string, string];
+  const [prepare, use, examine] = blocksOf(AUDIT, 'Example') as [string, string, string];
   const configuration = await configure('audited', blocksOf(AUDIT, 'Example', 'yaml')[0]!);
   expect((await host.typed(['validate', configuration], {})).stderr).toContain('audit.key cannot be read');
   await succeeds(prepare);
@@ -69,6 +69,7 @@ it('signs, holds, queries and exports the audit log as the manual shows', async 
   expect(output).toMatch(
     /matches \d+ signed checkpoints?[^]*case-17: placed[^]*audit\.configured[^]*Wrote \d+ entries/,
   );
+  expect(await succeeds(examine)).toMatch(/Proven: entries 1 to \d+[^]*audit\.configured/);
   await (await host.serve(configuration)).end('SIGTERM');
   const { json } = await host.hypersync('audit', 'verify', '--config', configuration);
   expect(json).toMatchObject({ events: { 'audit.hold-placed': 1 } });

@@ -71,7 +71,7 @@ it('client.tree offers every operation of merkle-tree', () =>
 
 it('client.agreement offers every operation of the geometric mechanisms', async () => {
   const steps = async ({ agreement }: Client): Promise<void> => {
-    const member = await agreement.submit([1, 2]);
+    const member = await agreement.submit([1, 2], { ttlSeconds: 600 });
     const missing = ['n1', 'n2', 'n3', 'n4'].filter((id) => id !== member);
     await eventually(async () =>
       expect(await agreement.result()).toMatchObject({ status: 'waiting', value: null, missing }),
