@@ -25,6 +25,13 @@ function launchFirefox(): Promise<Browser> {
       'dom.ipc.processCount': 1,
       'dom.ipc.keepProcessesAlive.web': 1,
       'dom.ipc.processPrelaunch.enabled': false,
+      'browser.newtab.preload': false,
+      'browser.tabs.remote.separatePrivilegedContentProcess': false,
+      'extensions.webextensions.remote': false,
+      'network.process.enabled': false,
+      // Without a GPU, so do animations.
+      'ui.caretBlinkTime': 0,
+      'ui.prefersReducedMotion': 1,
       // Automation turns off the question before a page is unloaded.
       'dom.disable_beforeunload': false,
     },
