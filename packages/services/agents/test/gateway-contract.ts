@@ -291,6 +291,13 @@ function deadlineContract(pair: OpenPair): void {
     expect(started).toEqual(['first', 'last']);
   });
 
+  it('closes without waiting for a handler whose caller has given up', async () => {
+    const { a, b, errors } = await pair({ drainTimeoutMs: 3_600_000 });
+    await a.register({ id: 'w' }, hanging());
+    expect(await codeOf(b.request('w', '', { timeoutMs: 100 }))).toBe(codes.agentOutcomeUnknown);
+    expect([await a.close(), errors]).toEqual([{ abandoned: 0 }, []]);
+  });
+
   it("aborts a handler's signal at the deadline, and reports that as a timeout", async () => {
     const { a, b, errors } = await pair();
     const messages: AgentMessage[] = [];

@@ -5,7 +5,7 @@ import { AgentTable, inPageOrder, type HostedAgent } from './agent-table.ts';
 import type { CheckedQuery, Envelope, Profile } from './checks.ts';
 import { Delivery, type Caller } from './delivery.ts';
 import { gatewayClosed } from './errors.ts';
-import { Mailboxes } from './mailboxes.ts';
+import { isDrained, Mailboxes } from './mailboxes.ts';
 import { OpenRequests } from './open-requests.ts';
 import type { AgentHandler, AgentInfo, AgentPage } from './types.ts';
 
@@ -72,7 +72,7 @@ export class AgentHost {
     this.#announce();
     if (agent.mailbox === null) return true;
     if (this.mailboxes.callingAgent === agent) this.releaseCallingHandler();
-    await this.#drain(() => agent.mailbox === null);
+    await this.#drain(() => isDrained(agent.mailbox));
     this.#abandon([agent]);
     return true;
   }
@@ -113,7 +113,7 @@ export class AgentHost {
     this.#state = 'draining';
     this.#closing.abort();
     this.#announce();
-    await this.#drain(() => this.mailboxes.isEmpty && isNetworkIdle());
+    await this.#drain(() => this.mailboxes.areDrained && isNetworkIdle());
     this.#state = 'closed';
     this.requests.close();
     this.agents.clear();
@@ -140,11 +140,11 @@ export class AgentHost {
     let total = 0;
     for (const agent of agents) {
       const { id } = agent;
-      const stopped = `Agent "${id}" was stopped because it had not finished within ${drainTimeoutMs} ms.`;
+      const stopped = `Agent "${id}" was stopped before it had finished.`;
       const abandoned = this.mailboxes.abandon(agent, new HyperSyncError(codes.agentMessagesAbandoned, stopped));
       if (abandoned === 0) continue;
       total += abandoned;
-      const message = `${stopped} It left ${abandoned} of its accepted messages unhandled.`;
+      const message = `${stopped} After ${drainTimeoutMs} ms, it left ${abandoned} of its messages unhandled.`;
       // If `onError` throws, the gateway must still close.
       queueMicrotask(() =>
         onError(new HyperSyncError(codes.agentMessagesAbandoned, message, { details: { id, abandoned } })),

@@ -30,8 +30,8 @@ export class Mailboxes {
     this.#onError = onError;
   }
 
-  get isEmpty(): boolean {
-    return this.#bytes === 0;
+  get areDrained(): boolean {
+    return this.#woken.length === 0 && this.#running.keys().every(isDrained);
   }
 
   /** The agent whose unfinished handler has made the current call, if one has. */
@@ -87,9 +87,9 @@ export class Mailboxes {
     this.#messages -= mailbox.queue.length;
     this.#bytes -= mailbox.bytes;
     const discarded = mailbox.queue.splice(0);
-    const lost = discarded.filter((delivery, place) => place === 0 || !delivery.isExpired).length;
+    const lost = discarded.filter(({ isExpired }) => !isExpired).length;
     this.outcomes.abandoned += lost;
-    this.outcomes.expired += discarded.length - lost;
+    this.outcomes.expired += discarded.slice(1).filter(({ isExpired }) => isExpired).length;
     discarded[0]?.abort(reason);
     return lost;
   }
@@ -170,6 +170,10 @@ export class Mailboxes {
     }
   }
 }
+
+/** Whether nothing in a mailbox is worth waiting for. Nobody waits for an expired request, even if it has started. */
+export const isDrained = (mailbox: Mailbox | null): boolean =>
+  mailbox?.queue.every(({ isExpired }) => isExpired) ?? true;
 
 /**
  * Whether one mailbox may hold `own` bytes while all hold `total`. Backlogs share half of the buffer, and each may be
