@@ -227,7 +227,7 @@ describe.each(BROWSERS)('the dashboard in $name', ({ name, launch }) => {
     await page.waitForSelector('main:not(:has(.best)) :text("Enter whole numbers")');
   });
 
-  itOnce('shows the reason in place of the keys while the cluster has no quorum', async () => {
+  itOnce('stops reading the keys while the cluster has no quorum', async () => {
     await open(`${running.apis[0]!.address}#/keys?key=color`);
     await page.waitForSelector('.value');
     await page.route('**/v1/cluster', async (route) => {
@@ -235,7 +235,7 @@ describe.each(BROWSERS)('the dashboard in $name', ({ name, launch }) => {
       const health = { ...cluster.health, reason: { kind: 'no-quorum', message: 'There is no quorum.' } };
       await route.fulfill({ json: { ...cluster, health } });
     });
-    await page.waitForSelector('main:not(:has(.value, a.key)) :text("There is no quorum.")');
+    await page.waitForSelector('main:not(:has(.value, a.key)) :text("The keys cannot be read")');
   });
 
   itOnce('shows the plugin signers, the tiers, and a comparison of two mechanisms', async () => {

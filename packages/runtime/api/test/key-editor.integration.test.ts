@@ -146,6 +146,7 @@ describe.each(BROWSERS)('the key editor in $name', ({ name, launch }) => {
       () => page.evaluate('history.back()'),
       () => press('List keys'),
       () => press('New key'),
+      () => press('Cancel'),
       () => page.evaluate('void setTimeout(() => location.reload())'),
     ]) {
       await answering('dismiss', leave);

@@ -55,7 +55,10 @@ export function useFeed(session: Session): { readonly known: FeedState; readonly
   const status = value ?? NO_STATUS;
   const isAdmitted = value !== null && !needsToken(value);
   const catalog = useReading(isAdmitted ? readCatalog : null, [session], () => CATALOG_EVERY_MS);
-  return { known: { ...status, ...(catalog.value ?? NO_CATALOG) }, now: failure === null ? (status.heardAt ?? at) : at };
+  return {
+    known: { ...status, ...(catalog.value ?? NO_CATALOG) },
+    now: failure === null ? (status.heardAt ?? at) : at,
+  };
 }
 
 /** Reads all parts of the status or none, so that no part is older than the banner says. */

@@ -43,7 +43,7 @@ export function KeyForm({ editor, draft, open, hasConditions, onDone }: KeyFormP
       'div',
       { class: 'actions' },
       h('button', { disabled }, isDelete ? 'Delete the key' : 'Save'),
-      h('button', { type: 'button', class: 'plain', disabled, onClick: () => editor.discard() }, 'Cancel'),
+      h('button', { type: 'button', class: 'plain', disabled, onClick: () => editor.leave() }, 'Cancel'),
     ),
   );
 }

@@ -5,6 +5,7 @@ import { h, type ComponentChild } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Entry, Value } from '../rest.ts';
 import type { FeedState } from './feed.ts';
+import { viewIn } from './health.ts';
 import type { KeyEditor } from './key-editor.ts';
 import { KeyForm } from './key-form.ts';
 import { linkTo, placeIn } from './key-links.ts';
@@ -23,9 +24,9 @@ interface KeysProps {
 export function Keys({ known, fragment, editor }: KeysProps): ComponentChild {
   const { prefix, key } = placeIn(fragment);
   const keyId = JSON.stringify(key);
-  // Without a quorum, each read would hold one of the browser's few connections until its timeout.
-  const reason = known.cluster?.health.reason ?? null;
-  const outage = reason === null || reason.kind === 'waiting' ? null : reason.message;
+  // During an outage, each read would hold one of the browser's few connections until its timeout.
+  const isDown = known.cluster !== null && viewIn(known, known.cluster).health.state === 'down';
+  const outage = isDown ? 'The keys cannot be read until the node serves requests again.' : null;
   const paging = useMemo(() => ({ pageEnds: [] as readonly Value[] }), [prefix]);
   const open = useKeyReading<OpenKey>(key === null || outage !== null ? null : (last) => readOpenKey(key, last), [
     keyId,

@@ -70,7 +70,7 @@ function useFragment(editor: KeyEditor): string {
   const [fragment, setFragment] = useState(location.hash);
   useLayoutEffect(() => {
     let shown = location.hash;
-    // Unlike `hashchange`, this event comes before the user's next click can reach the old page.
+    // Unlike `hashchange`, this event comes as soon as the address changes, so no click can fall in between.
     addEventListener('popstate', () => {
       if (location.hash === shown) return;
       if (!editor.leave()) return history.pushState(null, '', shown);
