@@ -1,5 +1,5 @@
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BROWSERS } from '../../web/test/browsers.ts';
 import { accessibilityProblems } from '../../web/test/chromium.ts';
 import { openApi } from '../src/index.ts';
@@ -9,6 +9,15 @@ import { catalog, startRunning, tokenFor, type Running } from './running.ts';
 const PAGES = ['', 'members', 'mechanism', 'migration', 'governance', 'keys', 'events', 'tiers', 'trust', 'choose'];
 /** What a page says in place of data that it is still waiting for. */
 const PLACEHOLDER = /not (reported|loaded) [a-z ]*yet\.|are loading\.|Loading …/;
+
+const additionalEvidence = {
+  algorithm: 'ecdsa-p256-sha256',
+  hsm: true,
+  mlDsaKey: 'plugins-ml-dsa-1',
+  timestamps: [{ time: '2030-01-01T00:00:00.000Z', authority: '7df2' }],
+  logEntries: [{ log: 'https://log.example', logId: 'ab', index: '7', time: null }],
+  identity: { issuer: 'https://ci.example', identity: '<b>release.yml</b>' },
+};
 
 describe.each(BROWSERS)('the dashboard in $name', ({ name, launch }) => {
   // Firefox takes three times as long, so it leaves out the tests that concern only the node's data.
@@ -250,5 +259,24 @@ describe.each(BROWSERS)('the dashboard in $name', ({ name, launch }) => {
     await page.click('nav a[href="#/choose"]');
     await page.selectOption('label:has-text("Second") select', 'gossip');
     await page.waitForSelector('table:has(th:text("raft")):has(th:text("gossip")) .better');
+  });
+
+  itOnce('shows each plugin’s evidence on the trust page', async () => {
+    const raft = running.host.plugin('raft');
+    using plugin = vi.spyOn(running.host, 'plugin');
+    const paxos = running.host.plugin('paxos');
+    plugin.mockImplementation((id) => (id === 'raft' ? { ...raft, additionalEvidence } : paxos));
+    await open(`${running.apis[0]!.address}#/trust`);
+    const row = page.locator('tr:has-text("ml-dsa-87")');
+    await row.waitFor();
+    expect(await row.locator('div').allTextContents()).toEqual([
+      'ecdsa-p256-sha256, key key (HSM)',
+      'ml-dsa-87, key plugins-ml-dsa-1',
+      '2030-01-01T00:00:00.000Z, certificate 7df2',
+      '7 in https://log.example',
+      '<b>release.yml</b>, issued by https://ci.example',
+    ]);
+    expect(await page.textContent('main')).toContain('vendor’s signed statement');
+    expect(await accessibilityProblems(page)).toEqual([]);
   });
 });
