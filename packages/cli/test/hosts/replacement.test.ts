@@ -90,6 +90,8 @@ it("a Byzantine cluster replaces a founder that is lost with the CA's key", asyn
   // One member's word cannot start an epoch, so the issuer must not ask for one.
   await cluster.useIssuer(members[0]!);
   expect(cluster.issuerLog.at(-1)).toContain('must be authorized by 2 members, and the issuer reaches 1');
-  for (const host of members.slice(1)) await cluster.useIssuer(host);
+  await cluster.useIssuer(members[1]!);
+  await expect(cluster.join('h1', cluster.invite('h1'))).rejects.toThrow('could not connect to this host: "h4".');
+  await cluster.useIssuer(members[2]!);
   await cluster.join('h1', cluster.invite('h1'));
 });
