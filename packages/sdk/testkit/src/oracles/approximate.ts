@@ -162,7 +162,9 @@ export class ApproximateOracle implements Oracle<G> {
     const last = this.#last.get(node.id) ?? 0;
     const known = this.#outputs.get(last)?.get(node.id)?.bytes ?? '';
     const read = values.map((value) => toHex(value)).join(' ');
-    if (position.round !== last || read !== known)
+    // A Byzantine member can withdraw its reading as expired, which may leave too few live ones for a result.
+    const mayHaveExpired = values.length === 0 && this.#world.honest.length < this.#world.nodes.length;
+    if (position.round !== last || (read !== known && !mayHaveExpired))
       violated(
         'order',
         `Node "${node.id}" read [${read}] from agreement ${position.round}, but last delivered [${known}] in agreement ${last}.`,
