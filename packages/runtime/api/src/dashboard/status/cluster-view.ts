@@ -51,17 +51,11 @@ function waitsForEpoch({ health, migration, epoch, applied, leader, status, mayS
   const { reason, members } = health;
   const isChanging = migration === 'sealing' || (migration === 'draining' && epoch > 1);
   const late = members.filter(({ state }) => state === 'behind').length;
-  switch (reason?.kind) {
-    case 'no-quorum':
-      return isChanging && mayStillFail + late >= 0;
-    case 'waiting': {
-      const isStarting = epoch > 1 && applied === 0 && status?.ready === false && !('refusal' in status.detail);
-      const hasLostLeader = members.some(({ id, state }) => id === leader && state === 'unreachable');
-      return migration === 'sealing' || (isStarting && !hasLostLeader);
-    }
-    default:
-      return false;
-  }
+  if (reason?.kind === 'no-quorum') return isChanging && mayStillFail + late >= 0;
+  if (reason?.kind !== 'waiting') return false;
+  const isStarting = epoch > 1 && applied === 0 && status?.ready === false && !('refusal' in status.detail);
+  const hasLostLeader = members.some(({ id, state }) => id === leader && state === 'unreachable');
+  return migration === 'sealing' || (isStarting && !hasLostLeader);
 }
 
 function migrationOf(cluster: Cluster, isSwitching: boolean, titleOf: (id: string) => string): MigrationView | null {
