@@ -53,6 +53,10 @@ beforeAll(() => {
     ...propertiesOf(JSON.parse(read('packages/runtime/api/openapi.json'))),
     ...propertiesOf(JSON.parse(read('deployment/helm/values.schema.json'))),
     ...Array.from(read('packages/runtime/client/src/connect-options.ts').matchAll(/^  (\w+): /gm), ([, name]) => name!),
+    ...Array.from(
+      read('packages/services/agents/src/core/types.ts').matchAll(/readonly (\w+)\?: /g),
+      ([, name]) => name!,
+    ),
     ...loadCatalog().mechanisms.flatMap(({ defaults }) => Object.keys(defaults)),
     ...NODE_SETTINGS.flatMap(({ name, path }) => [
       `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`,

@@ -16,7 +16,9 @@ let servers: NatsServer[];
 async function open(first: NatsServer, ...others: NatsServer[]): Promise<AgentGateway> {
   const nats = { servers: [first, ...others].map(({ url }) => url), presenceTtlMs: 3000 };
   const gateway = await eventually(() => openGateway({ nats, timeoutMs: 2000, onError: () => {} }));
-  onTestFinished(async () => void (await gateway.close()));
+  onTestFinished(async () => {
+    await gateway.close();
+  });
   return gateway;
 }
 

@@ -267,7 +267,10 @@ function drainContract(pair: OpenPair): void {
     const [gate, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
     let handled = 0;
     await a.register({ id: 'w' }, async ({ payload }) => {
-      if (fromUtf8(payload) !== 'stop') return void handled++;
+      if (fromUtf8(payload) !== 'stop') {
+        handled++;
+        return;
+      }
       await gate.promise;
       await (method === 'close' ? a.close() : a.unregister('w'));
       stopped.resolve(handled);

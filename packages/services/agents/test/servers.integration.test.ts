@@ -28,7 +28,9 @@ async function open(
   errors: HyperSyncError[] = [],
 ) {
   const gateway = await openGateway({ nats: { servers: [url], ...options }, onError: (error) => errors.push(error) });
-  onTestFinished(async () => void (await gateway.close()));
+  onTestFinished(async () => {
+    await gateway.close();
+  });
   return gateway;
 }
 
