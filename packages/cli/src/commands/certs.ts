@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
-import { cannotWrite, LIMITS, readUserText, type HyperSyncError } from '@hypersync/base';
+import { cannotWrite, codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
 import { offeredMechanism } from '@hypersync/manifest';
 import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
@@ -15,6 +15,7 @@ import { membersIn } from '../stored-members.ts';
 import { installedIn, requireDefaultMechanism } from '../default-mechanism.ts';
 import { settingSources, uncheckedOffer } from '../configuration.ts';
 import { absolute, usageError, type Context } from '../context.ts';
+import { nodeRange } from './catalogue.ts';
 
 export interface CertsFlags {
   readonly nodes?: string;
@@ -120,8 +121,24 @@ function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
     clients,
     clientKeys: new Map(clients.flatMap((client) => keyToKeep(folder, client))),
     dnsNames: dnsNamesOf(flags),
-    mechanism: mechanism === undefined ? null : offeredMechanism(activeCatalog(context), mechanism).id,
+    mechanism:
+      mechanism === undefined ? null : namedMechanism(context, mechanism, hasAuthority ? null : members.length),
   };
+}
+
+/**
+ * Returns the ID of the mechanism that the user has named.
+ * @param founders The size of the cluster, if it is a new one.
+ * @throws HS-2014 if the mechanism cannot run at that size.
+ */
+function namedMechanism(context: Context, name: string, founders: number | null): string {
+  const { id, profile } = offeredMechanism(activeCatalog(context), name);
+  const { minNodes, maxNodes } = profile;
+  if (founders === null || (founders >= minNodes && (maxNodes === 0 || founders <= maxNodes))) return id;
+  const message = `${id} runs on ${nodeRange(profile)}, but --nodes lists ${founders}.`;
+  throw new HyperSyncError(codes.unsupportedClusterSize, message, {
+    hint: 'Change --nodes, or name another --mechanism.',
+  });
 }
 
 /**

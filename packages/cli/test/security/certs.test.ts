@@ -48,6 +48,13 @@ it('writes a folder for every node that can be copied to its host as it is', asy
   }
 });
 
+it('writes nothing for a mechanism that cannot run on that many nodes', async () => {
+  const { code, out, err } = await certs(THREE, '--mechanism', 'pbft');
+  expect(code).not.toBe(0);
+  expect(out + err).toMatch(/HS-2014[^]*lists 3/);
+  expect(readdirSync(folder)).toEqual([]);
+});
+
 it.each([
   ['core', ['gossip', 'crdt'], /raft, which is not installed.*--mechanism/],
   ['basic', ['crdt', 'raft'], /^$/],

@@ -177,8 +177,14 @@ describe.each(BROWSERS)('the dashboard in $name', ({ name, launch }) => {
     await signIn(page, 'wrong', '.signin :text("unknown or revoked")');
     await signIn(page, ' secret-read ', '.measures');
     const other = await openTab();
+    const away = await openTab();
+    await away.waitForSelector('.measures');
+    await away.goto(`${api.address}/ui/icon.svg`);
+    other.once('dialog', (dialog) => void dialog.accept());
     await other.click('button:text("Sign out")');
-    for (const tab of [page, other]) {
+    await other.waitForSelector('.signin');
+    await away.evaluate('history.back()');
+    for (const tab of [page, other, away]) {
       await tab.waitForSelector('.signin');
       expect(await tab.evaluate('sessionStorage.length')).toBe(0);
     }

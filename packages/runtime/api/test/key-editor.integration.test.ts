@@ -169,6 +169,16 @@ describe.each(BROWSERS)('the key editor in $name', ({ name, launch }) => {
     await signIn('secret-admin');
     await save();
     expect(await textOf('pair/a')).toBe('kept');
+
+    await press('Edit');
+    await page.fill('textarea', 'not for the next user');
+    const [other] = await Promise.all([page.waitForEvent('popup'), page.evaluate('void open(location.href)')]);
+    other.once('dialog', (dialog) => void dialog.accept());
+    await other.click('button:text("Sign out")');
+    await page.waitForSelector('.signin');
+    await other.close();
+    await signIn('secret-admin');
+    await shown('.value, .editor').toEqual(['kept']);
   });
 
   it.each([

@@ -214,6 +214,15 @@ function backpressureContract(pair: OpenPair): void {
     await Promise.all(ids.map((id) => a.unregister(id)));
     expect(await fill('stuck0')).toBe(31);
   });
+
+  it('frees the space of the requests that have expired behind a hung handler', async () => {
+    const { a } = await pair({ drainTimeoutMs: 0 });
+    await a.register({ id: 'stuck' }, hanging());
+    await a.send('stuck', 'hangs');
+    const requests = range(LIMITS.agentMailboxMessages).map(() => codeOf(a.request('stuck', '', { timeoutMs: 500 })));
+    await Promise.all(requests);
+    await expect.poll(() => codeOf(a.send('stuck', 'later'))).toBe('ok');
+  });
 }
 
 function drainContract(pair: OpenPair): void {

@@ -71,16 +71,18 @@ function environmentText(status: Environment): string {
 }
 
 function nodeRows({ nodes }: Environment): string[][] {
-  const rows = nodes.map(({ nodeId, role, health, preferred, priority, epoch, silentMs, address, engine }) => [
-    nodeId,
-    role,
-    health,
-    `${priority}${preferred ? ' (preferred)' : ''}`,
-    String(epoch),
-    silentMs === null ? '-' : `${Math.round(silentMs / 1000)} s ago`,
-    address ?? '-',
-    engine ?? '-',
-  ]);
+  const rows = nodes.map(
+    ({ nodeId, role, health, isResponsive, preferred, priority, epoch, silentMs, address, engine }) => [
+      nodeId,
+      role,
+      health === 'active' && isResponsive === false ? 'not polling' : health,
+      `${priority}${preferred ? ' (preferred)' : ''}`,
+      String(epoch),
+      silentMs === null ? '-' : `${Math.round(silentMs / 1000)} s ago`,
+      address ?? '-',
+      engine ?? '-',
+    ],
+  );
   return [['NODE', 'ROLE', 'HEALTH', 'PRIORITY', 'EPOCH', 'HEARD', 'ADDRESS', 'ENGINE'], ...rows];
 }
 

@@ -101,8 +101,12 @@ export class KeyEditor {
       ? 'Your change has been sent, but is not confirmed yet. Leave without waiting?'
       : 'Discard your unsaved changes?';
     if (this.hasUnsavedWork && !confirm(question)) return false;
-    this.#set(null);
+    this.discard();
     return true;
+  }
+
+  discard(): void {
+    this.#set(null);
   }
 
   /** Carries out the draft. Resolves to its key if it took effect and the user still waits for it, or else to null. */

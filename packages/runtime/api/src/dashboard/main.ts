@@ -45,7 +45,7 @@ function Dashboard(): ComponentChild {
   const [, redraw] = useState({});
   const [editor] = useState(() => new KeyEditor(() => redraw({})));
   const fragment = useFragment(editor);
-  const session = useSession();
+  const session = useSession(() => editor.discard());
   const { known, now } = useFeed(session);
   const [path, title, Page] = PAGES.find(([id]) => id === pathIn(fragment)) ?? NOT_FOUND;
   const content = (): ComponentChild => {
@@ -54,7 +54,8 @@ function Dashboard(): ComponentChild {
     return h(SignIn, { session, refusal: known.problem!.detail, hasDraft: editor.hasUnsavedWork });
   };
   const signOut = (): void => {
-    if (editor.leave()) session.signOut();
+    // This tab cannot see the drafts of the others, and none of them may be left for the next user.
+    if (confirm('Sign out in all tabs, and discard any unsaved changes in them?')) session.signOut();
   };
   const links = PAGES.map(([id, name]) =>
     h('li', {}, h('a', { href: `#/${id}`, 'aria-current': id === path ? 'page' : undefined }, name)),

@@ -50,7 +50,9 @@ export function migration(known: FeedState, now: number): ComponentChild {
     section(
       'Epochs and migrations',
       history.length === 0 ? quiet("The node's latest events show no change of epoch.") : eventList(history, now),
-      quiet('A refused migration appears only on the node that received the request.'),
+      quiet(
+        'A refused migration appears only on the node that was asked to start it, and not if the command stopped before that.',
+      ),
     ),
     section(
       'Migrate the cluster',

@@ -1,14 +1,24 @@
 /** @file The user's token, and the form that asks for it. */
 import { quiet } from '@hypersync/web/components';
 import { h, type ComponentChild } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 /** A proxy can serve several clusters from one origin, and none of them may get the token of another. */
 const NAME = `hypersync token ${location.pathname}`;
-const signOuts = new BroadcastChannel(NAME);
+
+/**
+ * Returns the mark of the latest sign-out, which all tabs share. A token counts only beside the mark from the time of
+ * its sign-in, so a sign-out also reaches a tab that shows another site meanwhile, or is restored later.
+ */
+const lastSignOut = (): string => localStorage.getItem(NAME) ?? '';
 
 /** Returns the token that this tab has signed in with, or null. */
-export const storedToken = (): string | null => sessionStorage.getItem(NAME);
+export function storedToken(): string | null {
+  const [mark, token = null] = sessionStorage.getItem(NAME)?.split(' ') ?? [];
+  if (mark === lastSignOut()) return token;
+  sessionStorage.removeItem(NAME);
+  return null;
+}
 
 /** One attempt to sign in, or the time without a token. Each is a new object, even if the token is the same. */
 export interface Session {
@@ -18,25 +28,30 @@ export interface Session {
   readonly signOut: () => void;
 }
 
-export function useSession(): Session {
+/** @param onSignOut Called when the user has signed out in any tab. */
+export function useSession(onSignOut: () => void): Session {
+  const mark = useRef(lastSignOut());
   const begin = (): Session => ({
     hasToken: storedToken() !== null,
     signIn: (token) => {
-      sessionStorage.setItem(NAME, token);
+      sessionStorage.setItem(NAME, `${lastSignOut()} ${token}`);
       setSession(begin());
     },
     signOut: () => {
-      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A channel has only one origin.
-      signOuts.postMessage(null);
-      end();
+      localStorage.setItem(NAME, String(Math.random()));
+      followSignOut();
     },
   });
-  const end = (): void => {
-    sessionStorage.removeItem(NAME);
+  const followSignOut = (): void => {
+    if (mark.current === lastSignOut()) return;
+    mark.current = lastSignOut();
+    onSignOut();
     setSession(begin());
   };
   const [session, setSession] = useState(begin);
-  useLayoutEffect(() => signOuts.addEventListener('message', end), []);
+  useLayoutEffect(() => {
+    for (const name of ['storage', 'pageshow']) addEventListener(name, followSignOut);
+  }, []);
   return session;
 }
 

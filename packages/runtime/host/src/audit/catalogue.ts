@@ -91,7 +91,11 @@ export const AUDIT_EVENTS = {
   'audit.task-failed': ['audit', 'A checkpoint, retention or the reading of holds failed.', 'task, code'],
 
   decisions: ['cluster', 'The digest of a batch of decisions.', 'epoch, from, to, digest'],
-  'leader.changed': ['cluster', 'A member became the leader.', 'leader, term'],
+  'leader.changed': [
+    'cluster',
+    'A member became the leader. Under paxos, successive leaders can share a term.',
+    'leader, term',
+  ],
   'epoch.began': ['cluster', 'An epoch started.', 'epoch, mechanism, members, convictions'],
   'epoch.ended': ['cluster', 'An epoch ended.', 'epoch'],
   'epoch.certified': ['cluster', 'The members signed an epoch.', 'the whole certificate'],

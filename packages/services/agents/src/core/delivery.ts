@@ -28,7 +28,8 @@ export class Delivery {
   }
 
   get isExpired(): boolean {
-    return performance.now() >= (this.caller?.deadline ?? Infinity);
+    const deadline = this.caller?.deadline ?? null;
+    return deadline !== null && performance.now() >= deadline;
   }
 
   /** Whether the handler has been told to stop. */

@@ -54,8 +54,10 @@ export class Mailboxes {
   offer(agent: HostedAgent, delivery: Delivery): boolean {
     const { mailbox } = agent;
     const size = sizeOf(delivery.message);
-    const isFull = mailbox?.queue.length === LIMITS.agentMailboxMessages;
-    if (isFull || !fits((mailbox?.bytes ?? 0) + size, this.#bytes + size)) {
+    const hasRoom = (): boolean =>
+      mailbox?.queue.length !== LIMITS.agentMailboxMessages && fits((mailbox?.bytes ?? 0) + size, this.#bytes + size);
+    if (mailbox !== null && !hasRoom()) this.#dropExpired(mailbox);
+    if (!hasRoom()) {
       this.outcomes.refused++;
       return false;
     }
@@ -122,8 +124,21 @@ export class Mailboxes {
     this.#work(mailbox);
   }
 
+  /** Frees the space of the expired requests that wait behind the first message, whose handler may be running. */
+  #dropExpired(mailbox: Mailbox): void {
+    for (let place = mailbox.queue.length - 1; place > 0; place--) {
+      if (!mailbox.queue[place]!.isExpired) continue;
+      this.#release(mailbox, mailbox.queue.splice(place, 1)[0]!);
+      this.outcomes.expired++;
+    }
+  }
+
   #dequeue(mailbox: Mailbox): void {
-    const size = sizeOf(mailbox.queue.shift()!.message);
+    this.#release(mailbox, mailbox.queue.shift()!);
+  }
+
+  #release(mailbox: Mailbox, { message }: Delivery): void {
+    const size = sizeOf(message);
     mailbox.bytes -= size;
     this.#messages--;
     this.#bytes -= size;

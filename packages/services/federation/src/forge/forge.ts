@@ -97,12 +97,13 @@ export async function startForge(options: ForgeOptions): Promise<Forge> {
 async function assemble(store: ForgeStore, options: ForgeOptions): Promise<ServerDeps> {
   const { seals, tls, log = noLog, clock = systemClock } = options;
   const issuer = await LeaseIssuer.open(store);
-  const metrics = new ForgeMetrics();
+  const monotonic = options.clock ?? performance;
+  const metrics = new ForgeMetrics(monotonic);
   const ledgerDeps = { store, seals, forgeId: issuer.keyId, clock, log };
   const ledger = options.ledger === undefined ? null : new LedgerForwarder(options.ledger, ledgerDeps);
   const resolver = new Resolver(store, issuer, {
     clock,
-    monotonic: options.clock ?? performance,
+    monotonic,
     log,
     agents: store.agents,
     history: (environment) => store.walkHistory(environment),

@@ -52,6 +52,7 @@ describe('a forge that has restarted', () => {
     expect(await forge.metrics()).toMatch(/active_peers\S+ 0[^]*unheard_peers\S+ 2/);
     expect(await forge.client.heartbeat(beat('b'))).toMatchObject({ needsWorkload: true, leader: { leader: 'a' } });
     forge.advance(299_000);
+    expect(await forge.metrics()).toContain('unresponsive_peers{environment="prod"} 1');
     await forge.client.heartbeat(beat('b'));
     expect(await healthOf(forge)).toEqual({ a: 'unheard', b: 'active' });
     forge.advance(1001);

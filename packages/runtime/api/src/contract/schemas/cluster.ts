@@ -67,7 +67,9 @@ const FEATURES = {
 const STATUS = object('Status reported by the mechanism.', {
   role: text("Role in the protocol's own terms, such as leader, follower, replica or validator."),
   leader: LEADER,
-  term: count('Term, ballot, view or slot. It increases whenever leadership may change.'),
+  term: count(
+    'Term, ballot number, view or slot. It never falls within an epoch. Under paxos, successive leaders can share a number.',
+  ),
   position: refOrNull('Position', 'Current position; null before the first decision.'),
   ready: flag('False while the mechanism knows that it cannot make progress.'),
   detail: table({ type: ['number', 'string', 'boolean'] }, 'Additional mechanism-specific status.'),
