@@ -94,7 +94,7 @@ describe.each(BROWSERS)('the federation view in $name', ({ launch }) => {
     await client.heartbeat(beat('web-2', { staleAfterMs: 1000 }));
     await elect('web-1');
     skip(60_000);
-    await headline(page).toBe('The leader "web-1" has not been heard for 1 min.');
+    await headline(page).toBe('The leader "web-1" has stopped polling.');
     expect(Number(await page.getAttribute('.timeline rect', 'width'))).toBeLessThan(500);
     await restart(() => headline(page).toBe('The forge does not respond.'));
     await headline(page).toBe('The leader "web-1" has not been heard since the forge started.');

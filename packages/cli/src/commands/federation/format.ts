@@ -61,6 +61,12 @@ function environmentText(status: Environment): string {
   const tables = [nodeRows(status), containerRows(status), deployRows(status)].filter((rows) => rows.length > 1);
   const lines = [`Environment "${environment}" (${method}) ${state}.`];
   if (splitBrain !== null) lines.push(`Split brain since ${splitBrain.since}: ${quotedList(splitBrain.nodes)}.`);
+  if (
+    status.nodes.some(
+      ({ role, health, isResponsive }) => role === 'leader' && health === 'active' && isResponsive === false,
+    )
+  )
+    lines.push('The leader has stopped polling the forge, and keeps its role until it is stale or replaced.');
   const unheard = status.nodes.filter(({ health }) => health === 'unheard').map(({ nodeId }) => nodeId);
   if (unheard.length > 0)
     lines.push(

@@ -44,7 +44,9 @@ export class Mailboxes {
     return [...this.#running.keys(), ...this.#woken].map(({ agent }) => agent);
   }
 
+  /** Expired requests are dropped first, because they take no room from a new message. */
   measure(): { readonly messages: number; readonly bytes: number; readonly longestHandlerMs: number } {
+    for (const mailbox of this.#running.keys()) this.#dropExpired(mailbox);
     const now = performance.now();
     const oldest = this.#running.values().reduce((least, { since }) => Math.min(least, since), now);
     return { messages: this.#messages, bytes: this.#bytes, longestHandlerMs: now - oldest };

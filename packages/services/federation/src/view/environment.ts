@@ -49,7 +49,7 @@ function nodeTable(nodes: readonly NodeStatus[]): ComponentChild {
   const caption = isCut
     ? `${MAX_NODE_ROWS} of ${figure(nodes.length)} nodes. The command hypersync federation status lists all of them.`
     : 'The nodes, in the order in which an election ranks them.';
-  const heads = ['Node', 'Health', 'Engine', '>Last heard', '>Priority', '>Epoch', 'Address'];
+  const heads = ['Node', 'Health', 'Engine', '>Last heartbeat', '>Priority', '>Epoch', 'Address'];
   return table(caption, heads, shown.map(nodeRow));
 }
 

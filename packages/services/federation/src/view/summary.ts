@@ -1,4 +1,4 @@
-import { ago, plural, quoted, sentence } from '@hypersync/web/format';
+import { plural, quoted, sentence } from '@hypersync/web/format';
 import type { Health } from '@hypersync/web/health';
 import type { EnvironmentStatus } from '../protocol/messages.ts';
 
@@ -12,8 +12,8 @@ export function summarize(status: EnvironmentStatus): Health {
   if (leader === null) return { state: 'down', headline: 'No node leads.', reason: 'Deploys are refused.' };
   const holder = nodes.find(({ role }) => role === 'leader');
   if (holder?.isResponsive === false) {
-    const when = holder.health === 'unheard' ? 'since the forge started' : `for ${ago(holder.silentMs)}`;
-    const headline = `The leader "${leader}" has not been heard ${when}.`;
+    const silence = holder.health === 'unheard' ? 'not been heard since the forge started' : 'stopped polling';
+    const headline = `The leader "${leader}" has ${silence}.`;
     return { state: 'degraded', headline, reason: 'The forge names it as the leader until it is stale or replaced.' };
   }
   // Agents look for an engine by default, also in an environment that runs no containers.
