@@ -106,8 +106,9 @@ export async function listClients(context: Context, flags: NodeFlags): Promise<n
   using cleanup = new DisposableStack();
   const recorded = await readIfUp(context, () => reachCluster(context, flags, cleanup));
   if (recorded?.isFull === true && !readsIssuer())
-    context.report.warn(
-      "The cluster's record is full. Only sudo hypersync clients list on the issuer's host lists all.",
+    throw usageError(
+      "The cluster's record is full, so a list from this host could lack valid clients.",
+      "Run the command with sudo on the issuer's host, which knows every key.",
     );
   const keys = knownKeys(recorded);
   const now = context.environment.clock.now();
